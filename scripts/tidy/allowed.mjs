@@ -78,7 +78,7 @@ export const floors = {
     "mvcc-error.ts",
     "record",
   ],
-  "packages/state-machine/src": ["", "apply", "checks", "state", "wire", "public-errors.ts", "server-error-detail.ts"],
+  "packages/state-machine/src": ["", "apply", "checks", "state", "wire", "public-errors.ts", "server-fault.ts"],
   "packages/core/src": [
     "",
     ...["read", "snapshot", "apply", "availability", "witness", "condition", "members", "lease", "peers", "propose"],

@@ -5,7 +5,7 @@ export type Decision = { readonly kind: "allowed" } | { readonly kind: "refused"
 
 export const allowed: Decision = { kind: "allowed" };
 
-const rejection = (errorDetail: AuthFault): Decision => ({ kind: "refused", fault: errorDetail });
+const rejection = (fault: AuthFault): Decision => ({ kind: "refused", fault });
 
 /** Preallocated denials, so that the check of each request allocates nothing. */
 export const rejections = {

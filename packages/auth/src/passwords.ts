@@ -54,8 +54,8 @@ export class Passwords {
   /** @throws AuthError "auth/password-too-long", "auth/too-many-logins", "auth/bcrypt-failed". */
   async hash(password: string): Promise<string> {
     checkType(password, "password", "string");
-    const errorDetail = findPasswordError(password);
-    if (errorDetail !== undefined) throw new AuthError(errorDetail);
+    const fault = findPasswordError(password);
+    if (fault !== undefined) throw new AuthError(fault);
     return this.#runWhenSlotFree(() => hash(password, { cost: this.#options.cost }));
   }
 

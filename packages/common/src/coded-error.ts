@@ -13,7 +13,7 @@ export class CodedError<Detail extends CodedFault> extends Error {
 
   /** @param sentence follows the code in the message. Default: the other fields of the detail. */
   constructor(fault: Detail, options?: ErrorOptions, sentence?: string) {
-    super(sentence === undefined ? describeErrorDetail(fault) : `${fault.code}: ${sentence}`, options);
+    super(sentence === undefined ? describeFault(fault) : `${fault.code}: ${sentence}`, options);
     this.name = new.target.name;
     this.code = fault.code;
     this.fault = fault;
@@ -54,7 +54,7 @@ export function systemCodeOf(error: unknown): string | undefined {
 }
 
 /** Formats an error detail as `code key=value key=value`. Bytes are shown by their length only. */
-export function describeErrorDetail(fault: CodedFault): string {
+export function describeFault(fault: CodedFault): string {
   const parts = [fault.code];
   for (const [key, value] of Object.entries(fault as Readonly<Record<string, unknown>>)) {
     if (key === "code" || value === undefined) continue;

@@ -14,7 +14,7 @@ export {
 export { assertNever } from "./assert.js";
 export { ByteSlab } from "./byte-slab.js";
 export { copyBytes, equalBytes, joinBytes, prefixEnd } from "./bytes.js";
-export { describeErrorDetail, messageOf, parseJsonText, systemCodeOf, toError, withCode } from "./coded-error.js";
+export { describeFault, messageOf, parseJsonText, systemCodeOf, toError, withCode } from "./coded-error.js";
 export { consoleErrorLogger } from "./console-logger.js";
 export { conversionGrowthMax, quotaForConverted } from "./converted-size.js";
 export { type EtcdDifference, etcdDifference, etcdDifferences, fixedIn } from "./etcd-differences.js";
@@ -75,7 +75,7 @@ export { ifAvailable, loadSystemCalls, type SystemCall, type SystemCalls } from 
 export { isolatedThreadOptions } from "./system/thread-options.js";
 export { bufferBound } from "./bound-buffers.js";
 export { ifKnownV8, isKnownV8 } from "./system/known-v8.js";
-export { type TlsFile, TlsFileError, type TlsFileErrorDetail, systemCaCertificates } from "./tls-files.js";
+export { type TlsFile, TlsFileError, type TlsFileFault, systemCaCertificates } from "./tls-files.js";
 export { certificatesIn, whyClientCertificateFails } from "./tls/certificate-problems.js";
 export { commonNameOf, matchesHostname, subjectAltNames } from "./tls/names.js";
 export { verificationErrorOf } from "./tls/openssl-verdict.js";

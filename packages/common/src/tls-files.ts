@@ -29,11 +29,11 @@ export type TlsMaterial = Readonly<{
 }>;
 
 /** A file that cannot be used. */
-export type TlsFileErrorDetail = Readonly<{ code: "tls/file"; file: string; reason: string }>;
+export type TlsFileFault = Readonly<{ code: "tls/file"; file: string; reason: string }>;
 
 /** A certificate, key or authority that cannot be used. The message names the file and the cause. */
-export class TlsFileError extends CodedError<TlsFileErrorDetail> {
-  constructor(fault: TlsFileErrorDetail, options?: { cause?: unknown }) {
+export class TlsFileError extends CodedError<TlsFileFault> {
+  constructor(fault: TlsFileFault, options?: { cause?: unknown }) {
     super(fault, options);
     this.message = `${fault.file}: ${fault.reason}`;
   }

@@ -1,6 +1,6 @@
 import { describe, expect, it } from "vitest";
 import { assert, AssertionError, CodedError, compareBytes } from "../src/index.js";
-import { describeErrorDetail } from "../src/coded-error.js";
+import { describeFault } from "../src/coded-error.js";
 import { equalBytes, prefixEnd } from "../src/bytes.js";
 
 describe("compareBytes", () => {
@@ -48,6 +48,6 @@ describe("CodedError", () => {
     const error = new CodedError(fault);
     expect(error.fault).toBe(fault);
     expect(error.message).toBe("test/fault revision=7 key=<3 bytes>");
-    expect(describeErrorDetail({ code: "x" })).toBe("x");
+    expect(describeFault({ code: "x" })).toBe("x");
   });
 });

@@ -191,11 +191,11 @@ export class Driver {
   /** @param sinceMs when a deferred proposal arrived. */
   #step(input: RaftInput, sinceMs?: number): void {
     if (this.#dependencies.forwarded.isOutdated(input) || this.#returnIfCheckOutdated(input)) return;
-    const errorDetail = this.#raft.step(input);
+    const fault = this.#raft.step(input);
     this.#dependencies.availability.stepped(input);
-    if (errorDetail === undefined) this.#dependencies.forwarded.stepped(input);
-    else if (isRetryable(errorDetail)) this.#dependencies.proposals.hold([input as HeldInput]);
-    else if (errorDetail.code === "raft/proposal-dropped" && errorDetail.reason === "uncommitted-limit")
+    if (fault === undefined) this.#dependencies.forwarded.stepped(input);
+    else if (isRetryable(fault)) this.#dependencies.proposals.hold([input as HeldInput]);
+    else if (fault.code === "raft/proposal-dropped" && fault.reason === "uncommitted-limit")
       this.#defer(input, sinceMs);
   }
 
@@ -248,10 +248,9 @@ export class Driver {
       bytes += input.data.length;
     }
     if (proposals.length === 0) return position - 1;
-    const errorDetail = this.#raft.step({ kind: "propose-batch", proposals });
-    if (isRetryable(errorDetail)) this.#dependencies.proposals.hold(proposals);
-    else if (errorDetail === undefined)
-      for (const proposal of proposals) this.#dependencies.forwarded.stepped(proposal);
+    const fault = this.#raft.step({ kind: "propose-batch", proposals });
+    if (isRetryable(fault)) this.#dependencies.proposals.hold(proposals);
+    else if (fault === undefined) for (const proposal of proposals) this.#dependencies.forwarded.stepped(proposal);
     return position - 1;
   }
 
@@ -292,7 +291,7 @@ export class Driver {
     spans.ready(ready);
     if (ready.softState !== undefined) hooks.leaderChanged(ready.softState);
     for (const event of ready.events) this.#handleEvent(event);
-    for (const errorDetail of ready.refused) proposals.handleRejection(errorDetail);
+    for (const fault of ready.refused) proposals.handleRejection(fault);
     peers.enqueue(ready.sendNow);
     // Entries are sent to the followers as soon as the local write has started, so that all members write in parallel.
     if (ready.persist !== undefined) this.#persist(ready.persist, ready.sendAfterPersist);
@@ -444,6 +443,6 @@ export class Driver {
  * True when a proposal was dropped because there is no leader: it is in no log, so it can be
  * proposed again.
  */
-function isRetryable(errorDetail: RaftFault | undefined): boolean {
-  return errorDetail?.code === "raft/proposal-dropped" && isRetryableWithLeader(errorDetail.reason);
+function isRetryable(fault: RaftFault | undefined): boolean {
+  return fault?.code === "raft/proposal-dropped" && isRetryableWithLeader(fault.reason);
 }

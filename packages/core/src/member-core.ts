@@ -406,11 +406,11 @@ export class MemberCore implements CoreLink {
     const span = startChildSpan(this.#kernel.ports.tracer, "core.move-leader", trace);
     // The request is recorded as the reason for the next leader change, unless the transfer fails.
     const withdraw = this.#kernel.memberConditions.leaderHistory.requested(to);
-    this.#kernel.leadership.transfer(to, (errorDetail) => {
-      if (errorDetail !== undefined) withdraw();
-      span?.setAttributes({ "raft.peer": to.toString(16), "error.type": errorDetail?.code }).end();
-      if (errorDetail === undefined) this.#kernel.requests.respond(serial, [new Uint8Array(0)]);
-      else this.#kernel.requests.fail(serial, errorDetail);
+    this.#kernel.leadership.transfer(to, (fault) => {
+      if (fault !== undefined) withdraw();
+      span?.setAttributes({ "raft.peer": to.toString(16), "error.type": fault?.code }).end();
+      if (fault === undefined) this.#kernel.requests.respond(serial, [new Uint8Array(0)]);
+      else this.#kernel.requests.fail(serial, fault);
     });
   }
 

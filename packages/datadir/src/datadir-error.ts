@@ -41,19 +41,17 @@ export class DatadirError extends CodedError<DatadirFault> {
 }
 
 /** The detail of a file error from another package. */
-type ForeignErrorDetail = Readonly<{ code: string; reason?: string }> & Readonly<Record<string, unknown>>;
+type ForeignFault = Readonly<{ code: string; reason?: string }> & Readonly<Record<string, unknown>>;
 
 /** Converts an error of the system, bbolt, the store or the WAL to a `DatadirError` that names the path. */
 export function asDatadirError(error: unknown, path: string): Error {
   if (!(error instanceof Error) || error instanceof DatadirError) return error as Error;
   const fault =
-    "fault" in error
-      ? translateErrorDetail(error.fault as ForeignErrorDetail, error.message, path)
-      : systemErrorDetail(error, path);
+    "fault" in error ? translateFault(error.fault as ForeignFault, error.message, path) : systemFault(error, path);
   return fault === undefined ? error : new DatadirError(fault, { cause: error });
 }
 
-function translateErrorDetail(fault: ForeignErrorDetail, message: string, path: string): DatadirFault | undefined {
+function translateFault(fault: ForeignFault, message: string, path: string): DatadirFault | undefined {
   const reason = fault.reason ?? message;
   const corruption = (what: string): DatadirFault => ({ code: "datadir/corrupt", path, reason: what });
   switch (fault.code) {
@@ -85,7 +83,7 @@ function translateErrorDetail(fault: ForeignErrorDetail, message: string, path: 
   }
 }
 
-function systemErrorDetail(error: Error, path: string): DatadirFault | undefined {
+function systemFault(error: Error, path: string): DatadirFault | undefined {
   const code = systemCodeOf(error);
   if (code === undefined) return undefined;
   return code === "ENOENT" ? { code: "datadir/missing", path } : { code: "datadir/io", path, reason: error.message };

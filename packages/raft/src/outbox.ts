@@ -51,9 +51,9 @@ export class Outbox {
   }
 
   /** Lists a rejected input in the next `Ready`. @returns its argument. */
-  reject(errorDetail: RaftFault): RaftFault {
-    this.refused.push(errorDetail);
-    return errorDetail;
+  reject(fault: RaftFault): RaftFault {
+    this.refused.push(fault);
+    return fault;
   }
 
   /** Returns and clears the contents. An empty list is reused, so the caller gets a shared frozen one in its place. */

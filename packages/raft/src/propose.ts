@@ -45,15 +45,15 @@ export function proposeBatch(
   const fitting = role.kind === "leader" ? countFitting(raft, role, entries) : entries.length;
   if (fitting === entries.length) return propose(raft, { entries, from: undefined });
   if (fitting > 0) {
-    const errorDetail = propose(raft, { entries: entries.slice(0, fitting), from: undefined });
-    if (errorDetail !== undefined)
-      return drop(raft, { entries: entries.slice(fitting), from: undefined }, dropReasonOf(errorDetail));
+    const fault = propose(raft, { entries: entries.slice(0, fitting), from: undefined });
+    if (fault !== undefined)
+      return drop(raft, { entries: entries.slice(fitting), from: undefined }, dropReasonOf(fault));
   }
   return drop(raft, { entries: entries.slice(fitting), from: undefined }, "uncommitted-limit");
 }
 
-function dropReasonOf(errorDetail: RaftFault): ProposalDropReason {
-  return errorDetail.code === "raft/proposal-dropped" ? errorDetail.reason : "uncommitted-limit";
+function dropReasonOf(fault: RaftFault): ProposalDropReason {
+  return fault.code === "raft/proposal-dropped" ? fault.reason : "uncommitted-limit";
 }
 
 /** The number of entries, from the first one on, that fit within the limit on uncommitted bytes. */
@@ -94,11 +94,11 @@ function forward(raft: RaftState, leader: MemberId | undefined, proposal: Propos
 
 /** Rejects each entry separately, so that every proposer is notified. */
 function drop(raft: RaftState, proposal: Proposal, reason: ProposalDropReason): RaftFault | undefined {
-  let errorDetail: RaftFault | undefined;
+  let fault: RaftFault | undefined;
   for (const { proposalId } of proposal.entries) {
-    errorDetail = raft.outbox.reject({ code: "raft/proposal-dropped", reason, proposalId, from: proposal.from });
+    fault = raft.outbox.reject({ code: "raft/proposal-dropped", reason, proposalId, from: proposal.from });
   }
-  return errorDetail;
+  return fault;
 }
 
 function proposeAsLeader(raft: RaftState, leader: Leader, proposal: Proposal): RaftFault | undefined {

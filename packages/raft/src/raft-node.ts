@@ -162,9 +162,9 @@ export class RaftNode {
     const owned = this.#copiesInput ? copyInput(input) : input;
     if (this.#spans === undefined) return this.#step(owned);
     const { lastIndex } = this.#raft.log;
-    const errorDetail = this.#step(owned);
-    this.#spans.stepped(owned, errorDetail, this.#raft.log.lastIndex - lastIndex);
-    return errorDetail;
+    const fault = this.#step(owned);
+    this.#spans.stepped(owned, fault, this.#raft.log.lastIndex - lastIndex);
+    return fault;
   }
 
   #step(input: RaftInput): RaftFault | undefined {

@@ -146,9 +146,8 @@ export class Peers {
     try {
       return jsonCodec.decode(await ports.network.ask(peerIdOf(name), request, { timeoutMs })) as PeerReport;
     } catch (error) {
-      const errorDetail = error instanceof PeerError ? error.fault : undefined;
-      const reason =
-        errorDetail === undefined ? messageOf(error) : "reason" in errorDetail ? errorDetail.reason : "no answer";
+      const fault = error instanceof PeerError ? error.fault : undefined;
+      const reason = fault === undefined ? messageOf(error) : "reason" in fault ? fault.reason : "no answer";
       return `cannot reach "${name}" (${reason})`;
     }
   }

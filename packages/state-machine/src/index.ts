@@ -29,8 +29,8 @@ export {
   txnMessagesMax,
 } from "./checks/kv-checks.js";
 export { checkPermission } from "./checks/traced-check.js";
-export { type ErrorDetail, publicError, publicErrors } from "./public-errors.js";
-export type { ServerErrorDetail } from "./server-error-detail.js";
+export { type Fault, publicError, publicErrors } from "./public-errors.js";
+export type { ServerFault } from "./server-fault.js";
 export { AlarmTable } from "./state/alarm-table.js";
 export { EtcdCompatibility, type EtcdFacts, type StoredMigration } from "./state/etcd-compatibility.js";
 export { loadConfState } from "./state/conf-state-json.js";
@@ -47,7 +47,7 @@ export {
 export { Membership, memberToWire, type WitnessAddress } from "./state/membership.js";
 export { loadAuth } from "./state/stored-auth.js";
 export { loadLeases } from "./state/stored-leases.js";
-export { type MigrationErrorDetail, MigrationStop } from "./state/migration-stop.js";
+export { type MigrationFault, MigrationStop } from "./state/migration-stop.js";
 export { databaseBytesOf, leaseGrantCost, putCost, putOverheadBytes, txnCost } from "./state/quota.js";
 export {
   type ApplyContext,

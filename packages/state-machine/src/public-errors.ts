@@ -3,10 +3,10 @@ import { grpcCodes as Code } from "@quorate/common/internal";
 import type { LeaseFault } from "@quorate/lease";
 import type { MvccFault } from "@quorate/mvcc";
 import type { RaftFault } from "@quorate/raft";
-import type { ServerErrorDetail } from "./server-error-detail.js";
+import type { ServerFault } from "./server-fault.js";
 
 /** Every error with which a request can be rejected. */
-export type ErrorDetail = MvccFault | LeaseFault | AuthFault | RaftFault | ServerErrorDetail;
+export type Fault = MvccFault | LeaseFault | AuthFault | RaftFault | ServerFault;
 
 type PublicError = Readonly<{ status: number; message: string }>;
 
@@ -268,19 +268,19 @@ export const publicErrors = {
   "raft/compacted": internalError("requested index is unavailable due to compaction"),
   "raft/unavailable": internalError("requested entry at index is unavailable"),
   "raft/snapshot-out-of-date": internalError("requested index is older than the existing snapshot"),
-} satisfies Record<ErrorDetail["code"], PublicError>;
+} satisfies Record<Fault["code"], PublicError>;
 
 /** The gRPC status and message for an error. */
-export function publicError(errorDetail: ErrorDetail): PublicError {
-  const error = publicErrors[errorDetail.code];
+export function publicError(fault: Fault): PublicError {
+  const error = publicErrors[fault.code];
   const hasReason =
-    errorDetail.code === "server/response-lost" ||
-    errorDetail.code === "server/repair-refused" ||
-    errorDetail.code === "server/witness-refused" ||
-    errorDetail.code === "server/bad-usage-request" ||
-    errorDetail.code === "mvcc/corrupt" ||
-    ((errorDetail.code === "mvcc/no-space" || errorDetail.code === "mvcc/io") && errorDetail.isIncomplete === true) ||
-    errorDetail.code === "server/migrating" ||
-    errorDetail.code === "server/migration-not-ready";
-  return hasReason ? { ...error, message: `${error.message}: ${errorDetail.reason}` } : error;
+    fault.code === "server/response-lost" ||
+    fault.code === "server/repair-refused" ||
+    fault.code === "server/witness-refused" ||
+    fault.code === "server/bad-usage-request" ||
+    fault.code === "mvcc/corrupt" ||
+    ((fault.code === "mvcc/no-space" || fault.code === "mvcc/io") && fault.isIncomplete === true) ||
+    fault.code === "server/migrating" ||
+    fault.code === "server/migration-not-ready";
+  return hasReason ? { ...error, message: `${error.message}: ${fault.reason}` } : error;
 }

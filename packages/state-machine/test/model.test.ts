@@ -21,7 +21,7 @@ import {
   checkTxn,
   EntryField,
   encodeEntry,
-  type ErrorDetail,
+  type Fault,
   loadState,
   type MemberState,
   publicError,
@@ -88,7 +88,7 @@ class Machine {
     const outcome = "kind" in result ? result : await awaitSteps(result);
     if (outcome.kind === "refused") {
       mvcc.markApplied({ index, term });
-      return errorOf(outcome.errorDetail);
+      return errorOf(outcome.fault);
     }
     const response = outcome.response instanceof Uint8Array ? outcome.response : bytesOf(outcome.response);
     await mvcc.whenCompacted();
@@ -102,8 +102,8 @@ class Machine {
   }
 }
 
-function errorOf(errorDetail: ErrorDetail): MethodResponse {
-  const { status, message } = publicError(errorDetail);
+function errorOf(fault: Fault): MethodResponse {
+  const { status, message } = publicError(fault);
   return { error: { code: status, message } };
 }
 

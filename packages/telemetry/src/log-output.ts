@@ -7,13 +7,13 @@ import { type LogRotation, RotatingFile } from "./rotating-file.js";
 import { BestEffortWriter } from "./best-effort-writer.js";
 
 /** Describes a log output that cannot be opened. */
-export type LogOutputErrorDetail =
+export type LogOutputFault =
   | { code: "telemetry/log-sink"; path: string; reason: string }
   | { code: "telemetry/log-output"; output: string; reason: string };
 
 /** A log cannot be opened. */
-export class LogOutputError extends CodedError<LogOutputErrorDetail> {
-  constructor(fault: LogOutputErrorDetail, options?: ErrorOptions) {
+export class LogOutputError extends CodedError<LogOutputFault> {
+  constructor(fault: LogOutputFault, options?: ErrorOptions) {
     const output = fault.code === "telemetry/log-sink" ? fault.path : fault.output;
     super(fault, options, `the log output ${output} cannot be opened: ${fault.reason}`);
   }

@@ -155,8 +155,8 @@ class WalThread {
 
   #fail(error: unknown): void {
     this.#isStopped = true;
-    const { fault: errorDetail, cause } = ioError("log thread", this.#data.options.directory, error);
-    send({ kind: "failed", errorDetail, cause });
+    const { fault, cause } = ioError("log thread", this.#data.options.directory, error);
+    send({ kind: "failed", fault, cause });
   }
 }
 

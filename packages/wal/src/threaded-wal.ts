@@ -16,7 +16,7 @@ export type ToWalThread = SlotMemory | { kind: "release"; upTo: LogIndex } | { k
 
 /** Messages from the WAL thread to the appender. Batch reports use shared memory instead. */
 export type FromWalThread =
-  { kind: "space"; isFull: boolean } | { kind: "failed"; errorDetail: WalFault; cause: unknown } | { kind: "closed" };
+  { kind: "space"; isFull: boolean } | { kind: "failed"; fault: WalFault; cause: unknown } | { kind: "closed" };
 
 /** The `workerData` of the WAL thread. */
 export type WalThreadData = Readonly<{
@@ -178,7 +178,7 @@ export class ThreadedWal implements Wal {
       this.#isDiskFull = message.isFull;
       logSpaceChange(this.#ports.logger, this.#directory, message);
     } else if (message.kind === "closed") this.#finishClosing();
-    else this.#fail(new WalError(message.errorDetail, { cause: message.cause }));
+    else this.#fail(new WalError(message.fault, { cause: message.cause }));
   }
 
   #finishClosing(): void {

@@ -1,6 +1,6 @@
 import { fileURLToPath } from "node:url";
 import type { LogIndex } from "@quorate/common";
-import { describeErrorDetail } from "@quorate/common/internal";
+import { describeFault } from "@quorate/common/internal";
 import { runScripts, type ScriptRunner, SimulatedClock, SimulatedDisk, SimulatedRandom } from "@quorate/testkit";
 import { describe } from "vitest";
 import { type Recovered, type Wal, WalError } from "../src/index.js";
@@ -21,7 +21,7 @@ class LogScript implements ScriptRunner {
     try {
       return await this.#carryOut(command, words);
     } catch (error) {
-      if (error instanceof WalError) return `refused ${describeErrorDetail(error.fault)}`;
+      if (error instanceof WalError) return `refused ${describeFault(error.fault)}`;
       throw error;
     }
   }

@@ -2,7 +2,7 @@ import { effectiveDefaults } from "../../../apps/server/dist/config/effective-de
 import { divideMemory } from "../../../apps/server/dist/config/memory-budget.js";
 import { settings } from "../../../apps/server/dist/config/settings.js";
 import { messageBytesMax, responseBoundsMax } from "../../../packages/core/dist/contract/core-options.js";
-import { type ErrorDetail, publicErrors, txnMessagesMax } from "../../../packages/state-machine/dist/index.js";
+import { type Fault, publicErrors, txnMessagesMax } from "../../../packages/state-machine/dist/index.js";
 import { defaultLimits } from "../../../packages/transport/dist/internal.js";
 import { code, table } from "../markdown.ts";
 import type { Repository } from "../repository.ts";
@@ -128,7 +128,7 @@ function constantsOf(repository: Repository): (path: string, name: string) => nu
   };
 }
 
-function error(fault: ErrorDetail["code"]): string {
+function error(fault: Fault["code"]): string {
   return code(publicErrors[fault].message);
 }
 

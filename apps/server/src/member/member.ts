@@ -192,10 +192,10 @@ function interceptCorruptionError(
   state: MemberState,
   ports: { onCorruption(error: Error): void },
 ): FromCore {
-  if (message.kind !== "fail" || message.errorDetail.code !== "mvcc/corrupt") return message;
-  ports.onCorruption(new MvccError(message.errorDetail));
+  if (message.kind !== "fail" || message.fault.code !== "mvcc/corrupt") return message;
+  ports.onCorruption(new MvccError(message.fault));
   return state.auth.isEnabled
-    ? { ...message, errorDetail: { ...message.errorDetail, reason: "its log has the details" } }
+    ? { ...message, fault: { ...message.fault, reason: "its log has the details" } }
     : message;
 }
 

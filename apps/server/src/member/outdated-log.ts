@@ -1,7 +1,7 @@
 // The marker file `log-outdated` records that this member's WAL lacks entries or votes that its cluster has seen, so
 // that no later start votes with it. The first line is the error that ended the run, and the second is the time.
 import { CodedError } from "@quorate/common";
-import { describeErrorDetail } from "@quorate/common/internal";
+import { describeFault } from "@quorate/common/internal";
 import type { MemberFiles } from "@quorate/datadir";
 
 export type OutdatedLog = Readonly<{
@@ -17,7 +17,7 @@ export type OutdatedLog = Readonly<{
 /** @throws the system's error. */
 export function markLogOutdated(files: MemberFiles, error: Error, wallMs: number): void {
   // Every release parses this line, so it has the code and the fields, and not the sentence for people.
-  const line = error instanceof CodedError ? describeErrorDetail(error.fault) : error.message;
+  const line = error instanceof CodedError ? describeFault(error.fault) : error.message;
   files.writeNow("logOutdated", `${line}\n${new Date(wallMs).toISOString()}\n`);
 }
 

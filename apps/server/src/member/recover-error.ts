@@ -2,7 +2,7 @@ import { CodedError, type LogIndex, type MemberId } from "@quorate/common";
 import { receivedPath } from "@quorate/core/snapshot";
 
 /** Why a data directory cannot be used. */
-export type RecoverErrorDetail =
+export type RecoverFault =
   /**
    * The WAL has discarded entries that the database has not applied, and no received snapshot at `snapshot` fills the
    * gap.
@@ -28,7 +28,7 @@ export type RecoverErrorDetail =
   | { code: "recover/not-a-member"; member: MemberId };
 
 /** The log and the database of a data directory do not belong together. */
-export class RecoverError extends CodedError<RecoverErrorDetail> {}
+export class RecoverError extends CodedError<RecoverFault> {}
 
 /** @param base the last entry that the log has dropped. */
 export function databaseBehindLog(path: string, { applied, base }: { applied: number; base: LogIndex }): RecoverError {

@@ -18,7 +18,7 @@ import {
 import type { RequestIds } from "@quorate/core/wire";
 import type { RangeQuery } from "@quorate/mvcc";
 import { type MessageCodec, ProtoError, tooManyMessages } from "@quorate/proto";
-import { type ErrorDetail, publicError } from "@quorate/state-machine";
+import { type Fault, publicError } from "@quorate/state-machine";
 import { Code, type UnaryCall } from "@quorate/transport";
 import { CallDeadlines } from "./call-deadlines.js";
 import { CallRecorder, type TraceStore } from "./call-recorder.js";
@@ -39,7 +39,7 @@ type ChunkedCall = PendingCall & ChunkedResponseCall & Pick<UnaryCall, "end">;
 /** Receives the messages of a server-streaming call from the core. */
 export interface ChunkReader {
   chunk(parts: readonly Uint8Array[], isLast: boolean): void;
-  fail(errorDetail: ErrorDetail): void;
+  fail(fault: Fault): void;
 }
 
 /** Receives the responses of a watch stream from the core. */
@@ -47,7 +47,7 @@ export interface WatchReader {
   /** Delivers a complete message or, if `remainingBytes` is defined, the next chunk of one. */
   message(parts: readonly Uint8Array[], remainingBytes: number | undefined): void;
   /** Ends the stream with an error. */
-  end(errorDetail: ErrorDetail): void;
+  end(fault: Fault): void;
 }
 
 /** The read of a health probe: a single key that is unlikely to exist. */
@@ -96,7 +96,7 @@ export class ApiLayer {
   readonly #largeResponses: LargeResponses;
   readonly #chunkReaders = new IdMap<ChunkReader>();
   readonly #watchReaders = new Map<number, WatchReader>();
-  readonly #streams = new Set<{ end(errorDetail: ErrorDetail): void }>();
+  readonly #streams = new Set<{ end(fault: Fault): void }>();
   readonly #deadlines: CallDeadlines;
   #state = initialState;
 
@@ -246,8 +246,8 @@ export class ApiLayer {
   }
 
   /** Fails a call with the public gRPC status of an error. */
-  fail(call: PendingCall, errorDetail: ErrorDetail): void {
-    const { status, message } = publicError(errorDetail);
+  fail(call: PendingCall, fault: Fault): void {
+    const { status, message } = publicError(fault);
     if (!this.recorder.wantsTrace(call)) {
       this.recorder.recordRejection(call, message);
       return call.fail({ code: status, message });
@@ -269,7 +269,7 @@ export class ApiLayer {
       case "piece":
         return this.#receiveLargeResponseChunk(message);
       case "fail":
-        return this.#receiveError(message.serial, message.errorDetail);
+        return this.#receiveError(message.serial, message.fault);
       case "watch":
         return this.#watchReaders.get(message.stream)?.message(message.parts, message.remainingBytes);
       case "state":
@@ -291,11 +291,11 @@ export class ApiLayer {
   }
 
   /** Registers a stream that has to be ended when the member stops. */
-  addStream(stream: { end(errorDetail: ErrorDetail): void }): void {
+  addStream(stream: { end(fault: Fault): void }): void {
     this.#streams.add(stream);
   }
 
-  removeStream(stream: { end(errorDetail: ErrorDetail): void }): void {
+  removeStream(stream: { end(fault: Fault): void }): void {
     this.#streams.delete(stream);
   }
 
@@ -362,18 +362,18 @@ export class ApiLayer {
     reader?.chunk(parts, isLast);
   }
 
-  #receiveError(serial: number, errorDetail: ErrorDetail): void {
+  #receiveError(serial: number, fault: Fault): void {
     const call = this.#calls.get(serial);
     if (call !== undefined) {
       this.#calls.delete(serial);
       this.#largeResponses.remove(serial);
-      return call.isOver ? endCancelled(call) : this.fail(call, errorDetail);
+      return call.isOver ? endCancelled(call) : this.fail(call, fault);
     }
-    this.#watchReaders.get(serial)?.end(errorDetail);
+    this.#watchReaders.get(serial)?.end(fault);
     this.#watchReaders.delete(serial);
     const reader = this.#chunkReaders.get(serial);
     this.#chunkReaders.delete(serial);
-    reader?.fail(errorDetail);
+    reader?.fail(fault);
   }
 
   #expire(serial: number, waitedMs: number): void {

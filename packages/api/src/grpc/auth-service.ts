@@ -91,8 +91,8 @@ function isBase64(text: string): boolean {
 
 /** Passwords are hashed before anything goes into the log. As in etcd, their length is checked before the caller. */
 function setPassword(api: ApiLayer, call: UnaryCall, change: PasswordChange): void {
-  const errorDetail = findPasswordError(change.password ?? "");
-  if (errorDetail !== undefined) return api.fail(call, errorDetail);
+  const fault = findPasswordError(change.password ?? "");
+  if (fault !== undefined) return api.fail(call, fault);
   api.link.send({
     kind: "set-password",
     serial: registerCancellable(api, call),

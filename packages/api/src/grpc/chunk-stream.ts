@@ -1,10 +1,10 @@
-import { type ErrorDetail, publicError } from "@quorate/state-machine";
+import { type Fault, publicError } from "@quorate/state-machine";
 import type { StreamCall } from "@quorate/transport";
 import type { ApiLayer } from "./api-layer.js";
 import { SendSpan } from "./send-span.js";
 
-function fail(call: StreamCall, errorDetail: ErrorDetail): void {
-  const { status, message } = publicError(errorDetail);
+function fail(call: StreamCall, fault: Fault): void {
+  const { status, message } = publicError(fault);
   call.fail({ code: status, message });
 }
 
@@ -38,16 +38,16 @@ function open(api: ApiLayer, call: StreamCall, sendRequest: (serial: number) => 
         call.onDrain(pull);
       }
     },
-    fail: (errorDetail) => {
+    fail: (fault) => {
       endSpan();
-      if (!call.isOver) fail(call, errorDetail);
+      if (!call.isOver) fail(call, fault);
     },
   });
   // Lets the member end this stream during an outage.
-  api.failover.streams.track(call, (errorDetail) => {
+  api.failover.streams.track(call, (fault) => {
     endSpan();
     api.cancelChunkReader(serial);
-    fail(call, errorDetail);
+    fail(call, fault);
   });
   call.onCancel(() => {
     endSpan();

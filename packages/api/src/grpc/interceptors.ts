@@ -1,5 +1,5 @@
 import { isUtf8 } from "node:buffer";
-import { publicError, type ServerErrorDetail } from "@quorate/state-machine";
+import { publicError, type ServerFault } from "@quorate/state-machine";
 import type { GrpcServices, Status } from "@quorate/transport";
 import type { CallInfo } from "@quorate/transport/internal";
 import { diagnosticsPath } from "./call-recorder.js";
@@ -52,7 +52,7 @@ function isValidUtf8(latin1: string | undefined): boolean {
   return latin1 === undefined || !/[\x80-\xff]/.test(latin1) || isUtf8(Buffer.from(latin1, "latin1"));
 }
 
-function statusOf(errorDetail: ServerErrorDetail): Status {
-  const { status, message } = publicError(errorDetail);
+function statusOf(fault: ServerFault): Status {
+  const { status, message } = publicError(fault);
   return { code: status, message };
 }

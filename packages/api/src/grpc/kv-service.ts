@@ -21,13 +21,13 @@ import {
   checkTxn,
   encodeEntry,
   EntryField,
-  type ErrorDetail,
+  type Fault,
   isReadOnly,
   isSerializable,
   newestRevisionOf,
   putCost,
   rangeQueryFromWire,
-  type ServerErrorDetail,
+  type ServerFault,
   txnCost,
   txnMessagesMax,
 } from "@quorate/state-machine";
@@ -56,8 +56,8 @@ function range(api: ApiLayer, call: UnaryCall, encodedRequest: Uint8Array): void
   if (request === undefined) return;
   // As in etcd, a learner serves only serializable reads.
   if (api.state.isLearner && !request.serializable) return api.fail(call, { code: "server/learner" });
-  const errorDetail = checkRange(request);
-  if (errorDetail !== undefined) return api.fail(call, errorDetail);
+  const fault = checkRange(request);
+  if (fault !== undefined) return api.fail(call, fault);
   const query = rangeQueryFromWire(request);
   const trace = call.span?.spanContext();
   const caller = callerOf(api, call);
@@ -68,8 +68,8 @@ function range(api: ApiLayer, call: UnaryCall, encodedRequest: Uint8Array): void
 function rangeStream(api: ApiLayer, call: StreamCall, encodedRequest: Uint8Array): void {
   const request = decodeRequest(call, RangeRequest, encodedRequest);
   if (request === undefined) return;
-  const errorDetail = checkRangeStream(request);
-  if (errorDetail !== undefined) return streamChunks.fail(call, errorDetail);
+  const fault = checkRangeStream(request);
+  if (fault !== undefined) return streamChunks.fail(call, fault);
   const query = rangeQueryFromWire(request);
   const caller = callerOf(api, call);
   const trace = call.span?.spanContext();
@@ -81,8 +81,8 @@ function rangeStream(api: ApiLayer, call: StreamCall, encodedRequest: Uint8Array
 function put(api: ApiLayer, call: UnaryCall, encodedRequest: Uint8Array): void {
   const request = decodeRequest(call, PutRequest, encodedRequest);
   if (request === undefined) return;
-  const errorDetail = checkQuota(api, putCost(request)) ?? checkPut(request);
-  if (errorDetail !== undefined) return api.fail(call, errorDetail);
+  const fault = checkQuota(api, putCost(request)) ?? checkPut(request);
+  if (fault !== undefined) return api.fail(call, fault);
   // `roomAroundMessage` is the number of spare bytes on either side of the request in the transport's buffer.
   propose(api, call, EntryField.put, encodedRequest, call.roomAroundMessage, request.ignoreValue);
 }
@@ -90,17 +90,17 @@ function put(api: ApiLayer, call: UnaryCall, encodedRequest: Uint8Array): void {
 function deleteRange(api: ApiLayer, call: UnaryCall, encodedRequest: Uint8Array): void {
   const request = decodeRequest(call, DeleteRangeRequest, encodedRequest);
   if (request === undefined) return;
-  const errorDetail = checkDeleteRange(request);
-  if (errorDetail !== undefined) return api.fail(call, errorDetail);
+  const fault = checkDeleteRange(request);
+  if (fault !== undefined) return api.fail(call, fault);
   propose(api, call, EntryField.deleteRange, encodedRequest, 0, request.rangeEnd.length > 0);
 }
 
 function txn(api: ApiLayer, call: UnaryCall, encodedRequest: Uint8Array): void {
   const request = decodeRequest(call, TxnRequest, encodedRequest, txnMessagesMax(api.limits.txnOperationsMax));
   if (request === undefined) return;
-  const errorDetail: ServerErrorDetail | undefined =
+  const fault: ServerFault | undefined =
     checkQuota(api, txnCost(request)) ?? checkTxn(request, api.limits.txnOperationsMax);
-  if (errorDetail !== undefined) return api.fail(call, errorDetail);
+  if (fault !== undefined) return api.fail(call, fault);
   if (!isReadOnly(request))
     return propose(api, call, EntryField.txn, encodedRequest, call.roomAroundMessage, mayTouchManyBytes(request));
   const serializable = isSerializable(request);
@@ -153,7 +153,7 @@ export function propose(
   const entry = encodeEntry(field, encodedRequest, { proposer: api.ids.proposer, serial }, paddingBytes);
   // With authentication enabled, its errors take precedence, so the core checks the size after the credentials.
   if (entry.length > api.limits.requestBytesMax && !api.state.isAuthEnabled)
-    return api.fail(call, { code: "server/request-too-large" } satisfies ErrorDetail);
+    return api.fail(call, { code: "server/request-too-large" } satisfies Fault);
   api.registerWithId(serial, call);
   const trace = call.span?.spanContext();
   const caller = callerOf(api, call);
@@ -178,7 +178,7 @@ function sendToCore(api: ApiLayer, call: UnaryCall, request: ToCore): void {
  * Rejects a write for which memory, disk space or the quota is lacking, and raises the NOSPACE alarm for the quota. A
  * request that adds no data always passes.
  */
-export function checkQuota(api: ApiLayer, costBytes: number): ServerErrorDetail | undefined {
+export function checkQuota(api: ApiLayer, costBytes: number): ServerFault | undefined {
   const { databaseBytes, quotaBytes, hasFreeSpace } = api.state;
   if (costBytes > 0 && !api.state.hasMemory) return { code: "server/too-many-requests" };
   // A full disk affects only this member, so it does not raise the cluster-wide alarm.

@@ -7,7 +7,7 @@ import {
   LeaseRevokeRequest,
   LeaseTimeToLiveRequest,
 } from "@quorate/proto";
-import { EntryField, type ErrorDetail, leaseGrantCost } from "@quorate/state-machine";
+import { EntryField, type Fault, leaseGrantCost } from "@quorate/state-machine";
 import type { StreamCall, UnaryCall } from "@quorate/transport";
 import { callerOf } from "./caller.js";
 import { streamChunks } from "./chunk-stream.js";
@@ -69,7 +69,7 @@ type Renewal = {
   /** The request ID, which pairs the core's response with this renewal. */
   readonly serial: number;
   readonly span: Span | undefined;
-  outcome: { parts: readonly Uint8Array[] } | { fault: ErrorDetail } | undefined;
+  outcome: { parts: readonly Uint8Array[] } | { fault: Fault } | undefined;
 };
 
 /**
@@ -100,7 +100,7 @@ class KeepAliveStream {
   }
 
   /** Ends the stream with an error, because the member stops or moves it. */
-  end(fault: ErrorDetail): void {
+  end(fault: Fault): void {
     if (!this.#call.isOver) streamChunks.fail(this.#call, fault);
     this.#release();
   }

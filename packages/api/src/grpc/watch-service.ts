@@ -1,6 +1,6 @@
 import { watchStreamBytesMin } from "@quorate/core/contract";
 import { WatchRequest } from "@quorate/proto";
-import type { ErrorDetail } from "@quorate/state-machine";
+import type { Fault } from "@quorate/state-machine";
 import type { StreamCall } from "@quorate/transport";
 import { callerOf, reauthenticatesPerStream } from "./caller.js";
 import { streamChunks } from "./chunk-stream.js";
@@ -48,15 +48,15 @@ class WatchStream {
       },
       {
         message: (parts, remainingBytes) => this.#send(parts, remainingBytes),
-        end: (errorDetail) => {
-          if (errorDetail.code === tryAnotherMember.code) api.failover.streams.moved(call);
-          streamChunks.fail(call, errorDetail);
+        end: (fault) => {
+          if (fault.code === tryAnotherMember.code) api.failover.streams.moved(call);
+          streamChunks.fail(call, fault);
         },
       },
     );
-    const end = (errorDetail: ErrorDetail): void => {
+    const end = (fault: Fault): void => {
       api.closeWatch(this.#streamId);
-      streamChunks.fail(call, errorDetail);
+      streamChunks.fail(call, fault);
     };
     // During an outage, the core is asked to end the stream so that its client moves to another member.
     api.failover.streams.track(call, end, () =>

@@ -5,7 +5,7 @@ import { AlarmRequest, AlarmRequest_AlarmAction as AlarmAction, TxnRequest } fro
 import {
   checkPermission,
   EntryField,
-  type ErrorDetail,
+  type Fault,
   rejectionOf,
   fieldOf,
   checkKeysPermission,
@@ -21,9 +21,9 @@ import type { Permission } from "../contract/rpc.js";
 import { ifSampled } from "../tracing/sampled.js";
 
 /** The caller's identity, which is undefined without credentials, or the error of an invalid token. */
-export type IdentifyResult = { readonly identity: Identity | undefined } | { readonly errorDetail: ErrorDetail };
+export type IdentifyResult = { readonly identity: Identity | undefined } | { readonly fault: Fault };
 
-const invalidToken: IdentifyResult = { errorDetail: { code: "auth/invalid-token" } };
+const invalidToken: IdentifyResult = { fault: { code: "auth/invalid-token" } };
 const anonymous: IdentifyResult = { identity: undefined };
 
 /**
@@ -78,30 +78,30 @@ export class Access {
   }
 
   /** Returns the error for a request that is not permitted. Call it only while `isEnabled`. */
-  findRejection(request: ClientRequest): ErrorDetail | undefined {
+  findRejection(request: ClientRequest): Fault | undefined {
     const { caller } = request;
     if (caller.isMember) return undefined;
     const trace = ifSampled(request.trace);
     const identified = this.identify(caller, trace);
-    if ("errorDetail" in identified) return identified.errorDetail;
+    if ("fault" in identified) return identified.fault;
     if (trace !== undefined) return this.#findRejectionTraced(identified.identity, request, trace);
     return this.#findRejectionOf(identified.identity, request);
   }
 
   /** Returns the error for a caller without the root role. Call it only while `isEnabled`. */
-  findAdminRejection(caller: Caller, trace: SpanContext | undefined): ErrorDetail | undefined {
+  findAdminRejection(caller: Caller, trace: SpanContext | undefined): Fault | undefined {
     const identified = this.identify(caller, trace);
-    if ("errorDetail" in identified) return identified.errorDetail;
+    if ("fault" in identified) return identified.fault;
     return checkPermission(this.#state, { identity: identified.identity, trace }, findRoleRejection, "admin" as const);
   }
 
   /** Checks a write, and adds the caller's identity to its entry. Call it only while `isEnabled`. */
-  sign(entry: Uint8Array, caller: Caller, trace?: SpanContext): { entry: Uint8Array } | { errorDetail: ErrorDetail } {
+  sign(entry: Uint8Array, caller: Caller, trace?: SpanContext): { entry: Uint8Array } | { fault: Fault } {
     const identified = this.identify(caller, ifSampled(trace));
-    if ("errorDetail" in identified) return identified;
+    if ("fault" in identified) return identified;
     const { identity } = identified;
-    const errorDetail = this.#findEntryRejection(identity, entry, ifSampled(trace));
-    if (errorDetail !== undefined) return { errorDetail };
+    const fault = this.#findEntryRejection(identity, entry, ifSampled(trace));
+    if (fault !== undefined) return { fault };
     return { entry: identity === undefined ? entry : addIdentity(entry, identity) };
   }
 
@@ -109,35 +109,33 @@ export class Access {
    * Returns a function that repeats the check of a request, if users, roles or permissions have changed since now.
    * @returns undefined if apply checks all that the request needs.
    */
-  createRecheck(
-    request: ClientRequest | Extract<ToCore, { kind: "propose" }>,
-  ): (() => ErrorDetail | undefined) | undefined {
+  createRecheck(request: ClientRequest | Extract<ToCore, { kind: "propose" }>): (() => Fault | undefined) | undefined {
     if (request.kind === "propose" && requiredRoleOf(request.entry) === undefined) return undefined;
     return this.#recheckAfterChange(request);
   }
 
-  #recheckAfterChange(request: ClientRequest | Extract<ToCore, { kind: "propose" }>): () => ErrorDetail | undefined {
+  #recheckAfterChange(request: ClientRequest | Extract<ToCore, { kind: "propose" }>): () => Fault | undefined {
     const admittedAtRevision = this.isEnabled ? this.revision : undefined;
     return () => {
       if (!this.isEnabled || this.revision === admittedAtRevision) return undefined;
       if (request.kind !== "propose") return this.findRejection(request);
       const trace = ifSampled(request.trace);
       const identified = this.identify(request.caller, trace);
-      return "errorDetail" in identified
-        ? identified.errorDetail
+      return "fault" in identified
+        ? identified.fault
         : this.#findEntryRejection(identified.identity, request.entry, trace);
     };
   }
 
   /** Checks that the caller may read these keys, in a response that another member has built. */
-  findKeysRejection(caller: Caller, keys: Iterable<Uint8Array>): Steps<ErrorDetail | undefined> {
+  findKeysRejection(caller: Caller, keys: Iterable<Uint8Array>): Steps<Fault | undefined> {
     return this.#checkEach(caller, keys, 2048, (identity, key) =>
       checkKeysPermission(this.#state.auth, identity, "read", [key]),
     );
   }
 
   /** May this caller read all keys of these leases? */
-  findLeasesRejection(caller: Caller, leases: Iterable<LeaseId>): Steps<ErrorDetail | undefined> {
+  findLeasesRejection(caller: Caller, leases: Iterable<LeaseId>): Steps<Fault | undefined> {
     return this.#checkEach(caller, leases, 32, (identity, lease) =>
       checkLeaseKeysPermission(this.#state, identity, "read", lease),
     );
@@ -151,16 +149,16 @@ export class Access {
     caller: Caller,
     items: Iterable<Item>,
     stepItems: number,
-    check: (identity: Identity | undefined, item: Item) => ErrorDetail | undefined,
-  ): Steps<ErrorDetail | undefined> {
+    check: (identity: Identity | undefined, item: Item) => Fault | undefined,
+  ): Steps<Fault | undefined> {
     if (!this.isEnabled) return undefined;
     const identified = this.identify(caller);
-    if ("errorDetail" in identified) return identified.errorDetail;
+    if ("fault" in identified) return identified.fault;
     if (this.#state.auth.authorizeAdmin(identified.identity).kind === "allowed") return undefined;
     let count = 0;
     for (const item of items) {
-      const errorDetail = check(identified.identity, item);
-      if (errorDetail !== undefined) return errorDetail;
+      const fault = check(identified.identity, item);
+      if (fault !== undefined) return fault;
       if (++count % stepItems === 0) yield;
     }
     return undefined;
@@ -171,15 +169,11 @@ export class Access {
     return authSpans === undefined ? auth.identify(token) : authSpans.identify(trace, () => auth.identify(token));
   }
 
-  #findRejectionTraced(
-    identity: Identity | undefined,
-    request: ClientRequest,
-    trace: SpanContext,
-  ): ErrorDetail | undefined {
+  #findRejectionTraced(identity: Identity | undefined, request: ClientRequest, trace: SpanContext): Fault | undefined {
     return checkPermission(this.#state, { identity, trace }, () => this.#findRejectionOf(identity, request), request);
   }
 
-  #findRejectionOf(identity: Identity | undefined, request: ClientRequest): ErrorDetail | undefined {
+  #findRejectionOf(identity: Identity | undefined, request: ClientRequest): Fault | undefined {
     const { auth } = this.#state;
     switch (request.kind) {
       case "range":
@@ -217,7 +211,7 @@ export class Access {
     identity: Identity | undefined,
     entry: Uint8Array,
     trace: SpanContext | undefined,
-  ): ErrorDetail | undefined {
+  ): Fault | undefined {
     const requiredRole = requiredRoleOf(entry);
     return requiredRole && checkPermission(this.#state, { identity, trace }, findRoleRejection, requiredRole);
   }

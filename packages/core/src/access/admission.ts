@@ -115,9 +115,9 @@ export class Admission {
         return this.#deferForToken(message, message.caller) ? undefined : this.#sign(message);
       default: {
         if (this.#deferForToken(message, message.caller)) return undefined;
-        const errorDetail = this.#dependencies.access.findRejection(message);
-        if (errorDetail === undefined) return message;
-        this.#dependencies.requests.fail(message.serial, errorDetail);
+        const fault = this.#dependencies.access.findRejection(message);
+        if (fault === undefined) return message;
+        this.#dependencies.requests.fail(message.serial, fault);
         return undefined;
       }
     }
@@ -141,7 +141,7 @@ export class Admission {
       default:
         return false;
     }
-    requests.fail(message.serial, progress.halt.errorDetail);
+    requests.fail(message.serial, progress.halt.fault);
     return true;
   }
 
@@ -183,7 +183,7 @@ export class Admission {
     }
     this.#dependencies.requests.fail(
       message.serial,
-      "errorDetail" in signed ? signed.errorDetail : { code: "server/request-too-large" },
+      "fault" in signed ? signed.fault : { code: "server/request-too-large" },
     );
     return undefined;
   }

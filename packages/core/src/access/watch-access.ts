@@ -1,7 +1,7 @@
 import type { Identity } from "@quorate/auth";
 import type { SpanContext } from "@quorate/common";
 import type { KeyRange } from "@quorate/mvcc";
-import { checkPermission, type ErrorDetail, rejectionOf, type MemberState, publicError } from "@quorate/state-machine";
+import { checkPermission, type Fault, rejectionOf, type MemberState, publicError } from "@quorate/state-machine";
 import { Code } from "@quorate/transport";
 import type { Caller } from "../contract/core-link.js";
 import { ifSampled } from "../tracing/sampled.js";
@@ -40,14 +40,9 @@ export class WatchAccess {
     if (!this.#auth.isEnabled) return { user: undefined };
     const trace = ifSampled(stream);
     const identified = this.#access.identify(caller, trace);
-    if ("errorDetail" in identified) return { rejection: reasonOf(identified.errorDetail) };
-    const errorDetail = checkPermission(
-      this.#state,
-      { identity: identified.identity, trace },
-      findReadRejection,
-      range,
-    );
-    return errorDetail === undefined ? { user: identified.identity?.user } : { rejection: reasonOf(errorDetail) };
+    if ("fault" in identified) return { rejection: reasonOf(identified.fault) };
+    const fault = checkPermission(this.#state, { identity: identified.identity, trace }, findReadRejection, range);
+    return fault === undefined ? { user: identified.identity?.user } : { rejection: reasonOf(fault) };
   }
 
   /**
@@ -86,7 +81,7 @@ export class WatchAccess {
 
   #identityOf(caller: Caller): Identity | undefined {
     const identified = this.#access.identify(caller);
-    return "errorDetail" in identified ? undefined : identified.identity;
+    return "fault" in identified ? undefined : identified.identity;
   }
 
   /** Whether permissions may have changed since the last call. */
@@ -109,18 +104,18 @@ export class WatchAccess {
       const watcher = this.authorizeWatcher(caller, range);
       return "rejection" in watcher ? watcher.rejection : undefined;
     }
-    const errorDetail = rejectionOf(this.#auth.authorize({ user, revision: this.#auth.revision }, "read", range));
-    return errorDetail === undefined ? undefined : reasonOf(errorDetail);
+    const fault = rejectionOf(this.#auth.authorize({ user, revision: this.#auth.revision }, "read", range));
+    return fault === undefined ? undefined : reasonOf(fault);
   }
 }
 
-function findReadRejection({ auth }: State, identity: Identity | undefined, range: KeyRange): ErrorDetail | undefined {
+function findReadRejection({ auth }: State, identity: Identity | undefined, range: KeyRange): Fault | undefined {
   return rejectionOf(auth.authorize(identity, "read", range));
 }
 
 /** Formats an error as Go's gRPC library does, because etcd puts that text into `cancel_reason`. */
-function reasonOf(errorDetail: ErrorDetail): string {
-  const { status, message } = publicError(errorDetail);
+function reasonOf(fault: Fault): string {
+  const { status, message } = publicError(fault);
   const name = Object.entries(Code).find(([, code]) => code === status)?.[0];
   return `rpc error: code = ${name} desc = ${message}`;
 }

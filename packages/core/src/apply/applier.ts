@@ -11,7 +11,7 @@ import {
   EntryField,
   type EntryView,
   type EtcdApplyOverrides,
-  type ErrorDetail,
+  type Fault,
   isAuthField,
   type KvOutcome,
   type MemberState,
@@ -65,7 +65,7 @@ type ApplyingRequest = Readonly<{
   isOverQuota: boolean;
 }>;
 
-type ApplyResponse = Readonly<{ response: Uint8Array } | { errorDetail: ErrorDetail }>;
+type ApplyResponse = Readonly<{ response: Uint8Array } | { fault: Fault }>;
 
 /** The request types whose size counts against the quota. */
 const quotaCheckedFields: ReadonlySet<number> = new Set([EntryField.put, EntryField.txn, EntryField.leaseGrant]);
@@ -234,7 +234,7 @@ export class Applier {
     const context = { index, term, nowMs, isAwaited, identity: undefined, isReplay: false };
     const span = this.#dependencies.spans.applying(index, isAwaited ? id.serial : undefined);
     const outcome = applyConfChange(state, raft, change, context, this.#options.bootstrap.learnersMax, etcdOverrides);
-    span?.end(outcome.kind === "refused" ? { errorDetail: outcome.errorDetail.code } : { committed: undefined });
+    span?.end(outcome.kind === "refused" ? { fault: outcome.fault.code } : { committed: undefined });
     availability.membersChanged();
     this.#dependencies.witness.membersChanged();
     peers.membersChanged();
@@ -330,8 +330,8 @@ export class Applier {
     if (tookMs > this.#options.limits.slowApplyMs) this.#warnSlow(view, tookMs, span?.context.traceId);
     if (outcome.kind === "refused") {
       state.mvcc.markApplied({ index, term });
-      span?.end({ errorDetail: outcome.errorDetail.code });
-      if (isAwaited) this.#respond(view, entry.data, { errorDetail: outcome.errorDetail });
+      span?.end({ fault: outcome.fault.code });
+      if (isAwaited) this.#respond(view, entry.data, { fault: outcome.fault });
       return;
     }
     const { committed, ttlSeconds } = outcome;
@@ -359,7 +359,7 @@ export class Applier {
     if (isOverQuota) {
       if (!(response instanceof Uint8Array)) response.snapshot.close();
       spaceAlarm.raise();
-      this.#respond(view, entry.data, { errorDetail: { code: "server/no-space" } });
+      this.#respond(view, entry.data, { fault: { code: "server/no-space" } });
     } else if (response instanceof Uint8Array) this.#respond(view, entry.data, { response });
     else {
       if (span?.call !== undefined) response.traceNext?.(span.call);
@@ -402,6 +402,6 @@ export class Applier {
 }
 
 function sendResponse(requests: PendingRequests, serial: number, response: ApplyResponse): void {
-  if ("errorDetail" in response) requests.fail(serial, response.errorDetail);
+  if ("fault" in response) requests.fail(serial, response.fault);
   else requests.respond(serial, [response.response]);
 }

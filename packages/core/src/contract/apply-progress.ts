@@ -1,6 +1,6 @@
 import type { Clock, LogIndex, Timer } from "@quorate/common";
 import type { EntryId } from "@quorate/mvcc";
-import type { ErrorDetail } from "@quorate/state-machine";
+import type { Fault } from "@quorate/state-machine";
 
 type Waiter = { readonly index: LogIndex; readonly timer: Timer; callback(isApplied: boolean): void };
 
@@ -23,7 +23,7 @@ export class ApplyProgress {
    * Set once corruption keeps this member from applying entries. It still stores them, and votes. `rejectsReads` means
    * that the state applied so far cannot be trusted either.
    */
-  halt: Readonly<{ errorDetail: ErrorDetail; rejectsReads: boolean }> | undefined;
+  halt: Readonly<{ fault: Fault; rejectsReads: boolean }> | undefined;
   /** A halted member has filled its memory with entries and dropped one, so it no longer contributes to a quorum. */
   isHaltedAndFull = false;
   readonly #clock: Clock;

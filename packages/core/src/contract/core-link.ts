@@ -3,7 +3,7 @@
 // A request keeps that name until it is encoded for the log; from then on its bytes are called an entry.
 import type { LeaseId, MemberId, Revision, SpanContext } from "@quorate/common";
 import type { MirrorState, RangeQuery } from "@quorate/mvcc";
-import type { ErrorDetail, MemberRequest } from "@quorate/state-machine";
+import type { Fault, MemberRequest } from "@quorate/state-machine";
 import { isSameService, type ServiceStatus } from "./service-level.js";
 
 /** A client's credentials. The core validates the token. A certificate name was verified by the TLS connection. */
@@ -172,7 +172,7 @@ export type FromCore =
    */
   | { kind: "piece"; serial: number; parts: readonly Uint8Array[]; remainingBytes: number }
   /** Ends a request, or the watch stream with that number, with an error. */
-  | { kind: "fail"; serial: number; errorDetail: ErrorDetail }
+  | { kind: "fail"; serial: number; fault: Fault }
   /** One encoded `WatchResponse` or, with `remainingBytes`, the next chunk of one. */
   | { kind: "watch"; stream: number; parts: readonly Uint8Array[]; remainingBytes?: number | undefined }
   | { kind: "state"; state: ApiState };

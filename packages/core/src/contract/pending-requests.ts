@@ -1,5 +1,5 @@
 import { IdMap } from "@quorate/common";
-import type { ErrorDetail } from "@quorate/state-machine";
+import type { Fault } from "@quorate/state-machine";
 import type { RequestWaits } from "../tracing/request-waits.js";
 import type { FromCore } from "./core-link.js";
 
@@ -26,7 +26,7 @@ export class PendingRequests {
   /** Records in a sampled request's trace what it waits for. Undefined without tracing. */
   readonly waits: RequestWaits | undefined;
   readonly #owners = new IdMap<RequestOwner>();
-  readonly #permissionChecks = new IdMap<() => ErrorDetail | undefined>();
+  readonly #permissionChecks = new IdMap<() => Fault | undefined>();
   readonly #emit: (message: FromCore) => void;
 
   constructor(emit: (message: FromCore) => void, waits?: RequestWaits) {
@@ -48,7 +48,7 @@ export class PendingRequests {
    * Keeps the permission check that a request has passed until the request ends, because apply will not repeat that
    * check.
    */
-  keepPermissionCheck(serial: number, check: () => ErrorDetail | undefined): void {
+  keepPermissionCheck(serial: number, check: () => Fault | undefined): void {
     this.#permissionChecks.set(serial, check);
   }
 
@@ -57,7 +57,7 @@ export class PendingRequests {
   }
 
   /** To be called after a request has waited, before it has any effect. @returns why it is no longer permitted. */
-  recheckPermission(serial: number): ErrorDetail | undefined {
+  recheckPermission(serial: number): Fault | undefined {
     return this.#permissionChecks.get(serial)?.();
   }
 
@@ -88,9 +88,9 @@ export class PendingRequests {
     this.#emit({ kind: "piece", serial, parts, remainingBytes });
   }
 
-  fail(serial: number, errorDetail: ErrorDetail): void {
+  fail(serial: number, fault: Fault): void {
     this.#end(serial);
-    this.#emit({ kind: "fail", serial, errorDetail });
+    this.#emit({ kind: "fail", serial, fault });
   }
 
   /** @returns false if the request is not registered. */

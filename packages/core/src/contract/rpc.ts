@@ -1,7 +1,7 @@
 import type { SpanContext } from "@quorate/common";
 import type { Caller } from "./core-link.js";
 import type { MessageCodec } from "@quorate/proto";
-import type { ErrorDetail } from "@quorate/state-machine";
+import type { Fault } from "@quorate/state-machine";
 import type { ResponseHeaders } from "./response-headers.js";
 import type { PendingRequests } from "./pending-requests.js";
 
@@ -62,7 +62,7 @@ export function routesOf<Declared extends Rpcs>(
 }
 
 /** A response without its header, or an error. */
-export type RpcResult<T> = { readonly response: T } | { readonly errorDetail: ErrorDetail };
+export type RpcResult<T> = { readonly response: T } | { readonly fault: Fault };
 
 /** A handler that sends the result of `work`, after the usual header. `work` must not reject. */
 export function unaryHandler<Request, Response>(
@@ -72,7 +72,7 @@ export function unaryHandler<Request, Response>(
 ): (call: RpcCall<Request>) => void {
   return ({ serial, request, trace }) => {
     void work(request, trace).then((result) => {
-      if ("errorDetail" in result) requests.fail(serial, result.errorDetail);
+      if ("fault" in result) requests.fail(serial, result.fault);
       else requests.respond(serial, [Buffer.concat([headers.current(), codec.encode(result.response)])]);
     });
   };

@@ -1,7 +1,7 @@
 import { assert, type Clock, type Logger, type MemberId, type PeerNetwork, type Timer } from "@quorate/common";
 import { formatGoDuration, formatId } from "@quorate/common/internal";
 import type { RaftNode, SoftState } from "@quorate/raft";
-import type { ErrorDetail } from "@quorate/state-machine";
+import type { Fault } from "@quorate/state-machine";
 import { type CoreObserver, type RaftOptions, type Limits, electionTimeoutMs } from "../contract/core-options.js";
 import type { InputQueue } from "../contract/input-queue.js";
 import { reachableSinceMs } from "../contract/peer-reach.js";
@@ -28,7 +28,7 @@ type Transfer = {
   readonly to: MemberId;
   readonly startMs: number;
   readonly timer: Timer;
-  done(errorDetail?: ErrorDetail): void;
+  done(fault?: Fault): void;
 };
 
 /** Tracks and logs the current leader, and transfers the leadership to another member. */
@@ -78,7 +78,7 @@ export class Leadership {
   }
 
   /** Chooses which of etcd's timeout errors explains a proposal that was made at `sinceMs`. */
-  timeoutError(sinceMs: number): ErrorDetail {
+  timeoutError(sinceMs: number): Fault {
     const { member, raft } = this.#dependencies;
     const network = this.#network;
     const electionMs = electionTimeoutMs(this.#options.raft);
@@ -99,11 +99,7 @@ export class Leadership {
   }
 
   /** Transfers the leadership. @param done is called once, with an error if the transfer fails. */
-  transfer(
-    to: MemberId,
-    done: (errorDetail?: ErrorDetail) => void,
-    timeoutMs = this.#options.limits.requestTimeoutMs,
-  ): void {
+  transfer(to: MemberId, done: (fault?: Fault) => void, timeoutMs = this.#options.limits.requestTimeoutMs): void {
     const { member, raft } = this.#dependencies;
     if (!this.isLeader) return done({ code: "server/not-leader" });
     if (!raft.confState.voters.includes(to)) return done({ code: "server/bad-leader-transferee" });
@@ -144,13 +140,13 @@ export class Leadership {
       return;
     }
     const to = this.#dependencies.successor();
-    const errorDetail = await new Promise<ErrorDetail | undefined>((resolve) => {
+    const fault = await new Promise<Fault | undefined>((resolve) => {
       if (to === undefined) resolve({ code: "server/unhealthy" });
       else this.transfer(to, resolve, this.#stopTransferTimeoutMs());
     });
     // A removed member cannot observe success, because the new leader sends it nothing.
-    if (errorDetail === undefined || (errorDetail.code === "server/timed-out-transfer" && this.#isRemoved())) return;
-    this.#logger.warn("leadership transfer failed", { ...fields, error: errorDetail.code });
+    if (fault === undefined || (fault.code === "server/timed-out-transfer" && this.#isRemoved())) return;
+    this.#logger.warn("leadership transfer failed", { ...fields, error: fault.code });
   }
 
   /**

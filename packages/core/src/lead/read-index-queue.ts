@@ -14,7 +14,7 @@
 // A member that is a quorum by itself needs no confirmation, and serves at once if it has applied its commits.
 import type { Clock, Logger, LogIndex, Random, Timer } from "@quorate/common";
 import type { RaftNode, ReadState } from "@quorate/raft";
-import type { ErrorDetail } from "@quorate/state-machine";
+import type { Fault } from "@quorate/state-machine";
 import type { Turn } from "../contract/process-ports.js";
 import type { CoreObserver } from "../contract/core-options.js";
 import type { InputQueue } from "../contract/input-queue.js";
@@ -34,7 +34,7 @@ export interface WaitingRead {
   readonly isBackground?: boolean;
   /** Everything that was committed when the read arrived has been applied. */
   serve(): void;
-  reject(errorDetail: ErrorDetail): void;
+  reject(fault: Fault): void;
 }
 
 /** A time on both clocks, because the monotonic one stands still while a machine is suspended. */

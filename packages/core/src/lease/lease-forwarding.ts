@@ -8,7 +8,7 @@ import {
   type Timer,
 } from "@quorate/common";
 import type { LeaseExpiry, LeaseRequestSpan, LeaseSpans, Lessor } from "@quorate/lease";
-import { type ErrorDetail, MessageBuilder } from "@quorate/state-machine";
+import { type Fault, MessageBuilder } from "@quorate/state-machine";
 import type { Caller } from "../contract/core-link.js";
 import type { CoreObserver } from "../contract/core-options.js";
 import type { PendingRequests } from "../contract/pending-requests.js";
@@ -33,7 +33,7 @@ const retryMs = 50;
 const inFlightMax = { renewals: 640, lookups: 320 };
 
 /** The result of a lease request, or its error. */
-export type LeaseResult<Result> = { result: Result } | { errorDetail: ErrorDetail };
+export type LeaseResult<Result> = { result: Result } | { fault: Fault };
 
 /** Undefined if this member cannot serve the request now, so that it must be retried. */
 type LeaderResult = LeaseResult<Uint8Array> | undefined;
@@ -110,7 +110,7 @@ export class LeaseForwarding {
     );
   }
 
-  get timeoutError(): ErrorDetail {
+  get timeoutError(): Fault {
     return { code: this.#dependencies.leadership.leader === undefined ? "server/no-leader" : "server/timed-out" };
   }
 
@@ -140,8 +140,8 @@ export class LeaseForwarding {
       span,
       serveLocally: (response) => this.#renewLocally(lease, response),
       respond: (response) => {
-        const outcome = "errorDetail" in response ? response : secondsOf(response.result);
-        span?.end("errorDetail" in outcome ? { fault: outcome.errorDetail.code } : { ttlSeconds: outcome.result });
+        const outcome = "fault" in response ? response : secondsOf(response.result);
+        span?.end("fault" in outcome ? { fault: outcome.fault.code } : { ttlSeconds: outcome.result });
         respond(outcome);
       },
     });
@@ -168,7 +168,7 @@ export class LeaseForwarding {
         serveLocally: (response) => this.#timeToLiveLocally(pendingRequest, response),
         span,
         respond: (response) => {
-          span?.end("errorDetail" in response ? { fault: response.errorDetail.code } : {});
+          span?.end("fault" in response ? { fault: response.fault.code } : {});
           respond(response);
         },
       },
@@ -179,7 +179,7 @@ export class LeaseForwarding {
   stop(): void {
     this.#retry?.cancel();
     for (const leaderRequest of [...this.#pending].reverse())
-      this.#end(leaderRequest, { errorDetail: { code: "server/stopped" } });
+      this.#end(leaderRequest, { fault: { code: "server/stopped" } });
   }
 
   #send(leaderRequest: Omit<LeaderRequest, "deadlineMs" | "sentTo">, sinceMs = this.#clock.monotonicMs()): void {
@@ -192,11 +192,11 @@ export class LeaseForwarding {
     const { leadership, member } = this.#dependencies;
     const network = this.#network;
     const remainingMs = leaderRequest.deadlineMs - this.#clock.monotonicMs();
-    const errorDetail = this.#dependencies.requests.recheckPermission(leaderRequest.serial);
-    if (errorDetail !== undefined) return this.#end(leaderRequest, { errorDetail });
+    const fault = this.#dependencies.requests.recheckPermission(leaderRequest.serial);
+    if (fault !== undefined) return this.#end(leaderRequest, { fault });
     // A member that has not reached a quorum since its start may have outdated users and roles, so the request waits.
     const leader = this.#dependencies.publishMember.isReady ? leadership.leader : undefined;
-    if (remainingMs <= 0) return this.#end(leaderRequest, { errorDetail: this.timeoutError });
+    if (remainingMs <= 0) return this.#end(leaderRequest, { fault: this.timeoutError });
     this.#retryLater();
     leaderRequest.sentTo = leader;
     if (leader === undefined) return;
@@ -228,7 +228,7 @@ export class LeaseForwarding {
       pendingRequest.then(
         (result) => this.#end(leaderRequest, { result }),
         // Any other error is retried until the deadline.
-        (error) => (isTooManyKeys(error) ? this.#end(leaderRequest, { errorDetail: tooManyKeys }) : markForRetry()),
+        (error) => (isTooManyKeys(error) ? this.#end(leaderRequest, { fault: tooManyKeys }) : markForRetry()),
       );
     }
   }
@@ -267,7 +267,7 @@ export class LeaseForwarding {
       if (!isReadable) return respond(undefined);
       if (!wantsKeys) return respond({ result: this.#encodeTimeToLive(lease) });
       leaseKeys.read(lease, account, (keys) => {
-        if ("errorDetail" in keys) return respond(keys);
+        if ("fault" in keys) return respond(keys);
         if (!leaseExpiry.canServe) return respond(undefined);
         respond({ result: Buffer.concat([this.#encodeTimeToLive(lease), ...keys.result]) });
       });
@@ -294,7 +294,7 @@ export class LeaseForwarding {
       serveLocally((response) => {
         span?.end(response === undefined ? { fault: "server/not-leader" } : {});
         if (response !== undefined && "result" in response) resolve(response.result);
-        else reject(new Error(response?.errorDetail.code ?? "server/not-leader"));
+        else reject(new Error(response?.fault.code ?? "server/not-leader"));
       });
     });
   }
@@ -308,5 +308,5 @@ function isTooManyKeys(error: unknown): boolean {
 
 function secondsOf(bytes: Uint8Array): LeaseResult<number> {
   const result = readSeconds(bytes);
-  return result === undefined ? { errorDetail: { code: "server/timed-out" } } : { result };
+  return result === undefined ? { fault: { code: "server/timed-out" } } : { result };
 }

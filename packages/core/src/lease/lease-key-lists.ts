@@ -59,7 +59,7 @@ export class LeaseKeyLists {
       // `isLong`: the list has taken more than one step, now or for an earlier request, so it is worth caching.
       for (let isLong = shared === this.#cached?.shared; ; isLong = true) {
         const isComplete = list.step(memory.bounds.chunkBytes);
-        if (list.bytes > memory.bounds.leaseKeysBytes) return { errorDetail: tooManyKeys };
+        if (list.bytes > memory.bounds.leaseKeysBytes) return { fault: tooManyKeys };
         if (isComplete && isLong && !memory.isUnderPressure) this.#cache(shared);
         if (isComplete) return { result: list.encoded };
         yield;

@@ -101,8 +101,8 @@ export class LeaseRequests {
   *#encodeLeases(caller: Caller): Steps<ListResult> {
     const message = new MessageBuilder().raw(this.#headers.current());
     const ids = yield* this.#state.lessor.listInSteps();
-    const errorDetail = yield* this.#access.findLeasesRejection(caller, ids);
-    if (errorDetail !== undefined) return { errorDetail };
+    const fault = yield* this.#access.findLeasesRejection(caller, ids);
+    if (fault !== undefined) return { fault };
     const parts: Uint8Array[] = [];
     // Encodes the `LeaseStatus` message of each lease.
     const status = new MessageBuilder();
@@ -120,7 +120,7 @@ export class LeaseRequests {
     const { serial, lease, trace } = request;
     const header = this.#headers.current(); // made before the renewal, as etcd's is
     this.#forwarding.renew(request, ifSampled(trace), (outcome) => {
-      if ("errorDetail" in outcome) return this.#requests.fail(serial, outcome.errorDetail);
+      if ("fault" in outcome) return this.#requests.fail(serial, outcome.fault);
       // Each renewal is a separate request to the core, and `isLast` ends only that. The client's stream stays open.
       this.#requests.respondStreamMessage(serial, [encodeKeepAlive(header, lease, outcome.result)], { isLast: true });
     });
@@ -130,7 +130,7 @@ export class LeaseRequests {
     const { serial, caller, lease, trace } = request;
     const account = { flow: this.#flows.of(caller), request };
     this.#forwarding.timeToLive({ serial, lease, wantsKeys: false, account }, ifSampled(trace), (outcome) => {
-      if ("errorDetail" in outcome) this.#requests.fail(serial, outcome.errorDetail);
+      if ("fault" in outcome) this.#requests.fail(serial, outcome.fault);
       else this.#requests.respond(serial, [this.#headers.current(), outcome.result]);
     });
   }
@@ -151,7 +151,7 @@ export class LeaseRequests {
     const { serial, caller, lease, trace } = request;
     this.#queue(request, (account, done) => {
       this.#forwarding.timeToLive({ serial, lease, wantsKeys: true, sinceMs, account }, ifSampled(trace), (outcome) => {
-        if ("errorDetail" in outcome) done(outcome);
+        if ("fault" in outcome) done(outcome);
         else runPaced(this.#pacer, account, this.#checkKeys(caller, outcome.result), done);
       });
     });
@@ -160,8 +160,8 @@ export class LeaseRequests {
   /** The keys come from the leader, which may know of more than this member has applied. */
   *#checkKeys(caller: Caller, response: Uint8Array): Steps<ListResult> {
     const header = this.#headers.current();
-    const errorDetail = yield* this.#access.findKeysRejection(caller, keysIn(response));
-    return errorDetail === undefined ? { result: [header, response] } : { errorDetail };
+    const fault = yield* this.#access.findKeysRejection(caller, keysIn(response));
+    return fault === undefined ? { result: [header, response] } : { fault };
   }
 
   /**
@@ -177,8 +177,8 @@ export class LeaseRequests {
     lists.add(serial, account.flow, (done) => {
       this.#requests.waits?.end(serial);
       build(account, (listResult) => {
-        done("errorDetail" in listResult ? 0 : lengthOf(listResult.result));
-        if ("errorDetail" in listResult) this.#requests.fail(serial, listResult.errorDetail);
+        done("fault" in listResult ? 0 : lengthOf(listResult.result));
+        if ("fault" in listResult) this.#requests.fail(serial, listResult.fault);
         else lists.send(serial, account, listResult.result);
       });
     });

@@ -94,9 +94,9 @@ export class ChangeMembers implements RequestOwner {
     const change = this.#changeOf(request);
     const rejection = this.#options.strictReconfigCheck ? checkReconfig(change, this.#health(leaving)) : undefined;
     if (rejection !== undefined) {
-      const { message, fields, errorDetail } = rejection;
+      const { message, fields, fault } = rejection;
       this.#ports.logger.warn(message, { "local-member-id": formatId(this.#state.member), ...fields });
-      return this.#requests.fail(serial, errorDetail);
+      return this.#requests.fail(serial, fault);
     }
     this.#requests.register(serial, this);
     this.propose(serial, change, (outcome) => this.respond(serial, outcome), trace);
@@ -109,7 +109,7 @@ export class ChangeMembers implements RequestOwner {
     if (membership.witness !== undefined && addsThirdVoter(membership, change))
       return onOutcome({
         kind: "refused",
-        errorDetail: findMemberChangeError(membership, change) ?? { code: "server/third-voter" },
+        fault: findMemberChangeError(membership, change) ?? { code: "server/third-voter" },
       });
     this.#waiting.set(serial, onOutcome);
     this.#proposals.proposeConfChange(serial, encodeMemberChange(change), trace);
@@ -117,7 +117,7 @@ export class ChangeMembers implements RequestOwner {
 
   respond(serial: number, outcome: Outcome): void {
     if (outcome.kind === "done") this.#requests.respond(serial, [outcome.response]);
-    else this.#requests.fail(serial, outcome.errorDetail);
+    else this.#requests.fail(serial, outcome.fault);
   }
 
   /** The caller no longer waits for the outcome. */

@@ -3,13 +3,7 @@ import {
   DowngradeRequest_DowngradeAction as DowngradeAction,
   MembershippbDowngradeInfoSetRequest as DowngradeInfoSetRequest,
 } from "@quorate/proto";
-import {
-  encodeDowngradeResponse,
-  encodeEntry,
-  EntryField,
-  type ErrorDetail,
-  type MemberState,
-} from "@quorate/state-machine";
+import { encodeDowngradeResponse, encodeEntry, EntryField, type Fault, type MemberState } from "@quorate/state-machine";
 import type { ResponseHeaders } from "../contract/response-headers.js";
 import type { ToCore } from "../contract/core-link.js";
 import type { MaintenanceOptions } from "../contract/core-options.js";
@@ -78,8 +72,8 @@ export class Downgrade implements RequestOwner {
     if (target === undefined)
       return this.#dependencies.requests.fail(serial, { code: "server/downgrade-version-format" });
     this.#afterReadIndex(request, () => {
-      const errorDetail = this.#validateTarget(target);
-      if (errorDetail !== undefined) return this.#dependencies.requests.fail(serial, errorDetail);
+      const fault = this.#validateTarget(target);
+      if (fault !== undefined) return this.#dependencies.requests.fail(serial, fault);
       if (action === DowngradeAction.ENABLE) this.#propose(request, { enabled: true, ver: target });
       else this.#respond(serial);
     });
@@ -105,12 +99,12 @@ export class Downgrade implements RequestOwner {
     const read: WaitingRead = {
       serial,
       serve: () => {
-        const errorDetail = this.#dependencies.requests.recheckPermission(serial);
-        if (errorDetail !== undefined) read.reject(errorDetail);
+        const fault = this.#dependencies.requests.recheckPermission(serial);
+        if (fault !== undefined) read.reject(fault);
         else if (this.#endWait(serial)) run();
       },
-      reject: (errorDetail) => {
-        if (this.#endWait(serial)) this.#dependencies.requests.fail(serial, errorDetail);
+      reject: (fault) => {
+        if (this.#endWait(serial)) this.#dependencies.requests.fail(serial, fault);
       },
     };
     this.#waiting.set(serial, read);
@@ -125,7 +119,7 @@ export class Downgrade implements RequestOwner {
     return this.#waiting.delete(serial);
   }
 
-  #validateTarget(target: string): ErrorDetail | undefined {
+  #validateTarget(target: string): Fault | undefined {
     const { clusterVersion, downgrade } = this.#dependencies.state.membership;
     if (!this.#dependencies.state.compatibility.mayChangeClusterVersion)
       return { code: "server/migrating", reason: "a downgrade" };

@@ -10,7 +10,7 @@ import {
 import { formatId } from "@quorate/common/internal";
 import { MemberListResponse } from "@quorate/proto";
 import type { RaftNode } from "@quorate/raft";
-import { type ErrorDetail, type MemberState, MessageBuilder, type Outcome, publicError } from "@quorate/state-machine";
+import { type Fault, type MemberState, MessageBuilder, type Outcome, publicError } from "@quorate/state-machine";
 import type { CoreObserver, RaftOptions, Limits, ReconfigOptions } from "../contract/core-options.js";
 import { reachableSinceMs } from "../contract/peer-reach.js";
 import type { ApplyProgress } from "../contract/apply-progress.js";
@@ -143,10 +143,10 @@ export class PromoteLearner implements RequestOwner {
         },
         (error: unknown) => {
           const isAwaited = forwarded.delete(serial);
-          const errorDetail = finalErrorOf(error);
+          const fault = finalErrorOf(error);
           if (!isAwaited) return;
-          if (errorDetail === undefined) retry(trace);
-          else requests.fail(serial, errorDetail);
+          if (fault === undefined) retry(trace);
+          else requests.fail(serial, fault);
         },
       );
     const deadline = clock.after(remainingMs, () => {
@@ -173,22 +173,20 @@ export class PromoteLearner implements RequestOwner {
   ): void {
     const { progress, changeMembers, requests } = this.#dependencies;
     const end = (outcome: Outcome): void => {
-      const rejectionMessage = outcome.kind === "refused" ? publicError(outcome.errorDetail).message : undefined;
+      const rejectionMessage = outcome.kind === "refused" ? publicError(outcome.fault).message : undefined;
       this.#ports.observe.learnerPromoted(rejectionMessage);
       onOutcome(outcome);
     };
     requests.waits?.begin(serial, "core.wait-applied");
     progress.whenCaughtUp(applyWaitMs, (isApplied) => {
       requests.waits?.end(serial);
-      const errorDetail: ErrorDetail | undefined = isApplied
-        ? this.#checkPromotable(learner)
-        : { code: "server/timed-out-apply" };
-      if (errorDetail !== undefined) end({ kind: "refused", errorDetail });
+      const fault: Fault | undefined = isApplied ? this.#checkPromotable(learner) : { code: "server/timed-out-apply" };
+      if (fault !== undefined) end({ kind: "refused", fault });
       else changeMembers.propose(serial, { kind: "promote", id: learner }, end, trace);
     });
   }
 
-  #checkPromotable(id: MemberId): ErrorDetail | undefined {
+  #checkPromotable(id: MemberId): Fault | undefined {
     const { raft, state } = this.#dependencies;
     const { progress } = raft.status();
     // `progress` has each member's replication state, and is empty unless this member leads.
@@ -215,8 +213,7 @@ export class PromoteLearner implements RequestOwner {
   #servePeer(learner: MemberId, trace: SpanContext | undefined): Promise<Uint8Array> {
     const { leadership, ids, changeMembers } = this.#dependencies;
     return new Promise((resolve, reject) => {
-      const fail = (errorDetail: ErrorDetail): void =>
-        reject(new Error(`${promotionRejectedPrefix}${errorDetail.code}`));
+      const fail = (fault: Fault): void => reject(new Error(`${promotionRejectedPrefix}${fault.code}`));
       if (!leadership.isLeader) return fail({ code: "server/not-leader" });
       const serial = ids.next();
       // The other member has timed out by then. The change may have been lost with the leadership.
@@ -226,7 +223,7 @@ export class PromoteLearner implements RequestOwner {
       });
       this.#promote(serial, learner, trace, (outcome) => {
         timer.cancel();
-        if (outcome.kind === "refused") return fail(outcome.errorDetail);
+        if (outcome.kind === "refused") return fail(outcome.fault);
         const { members } = MemberListResponse.decode(outcome.response);
         resolve(MemberListResponse.encode({ members }));
       });
@@ -250,7 +247,7 @@ const finalErrorCodes = [
 ] as const;
 
 /** Why the request has failed, or undefined when it is safe to try again. */
-function finalErrorOf(error: unknown): ErrorDetail | undefined {
+function finalErrorOf(error: unknown): Fault | undefined {
   if (!(error instanceof PeerError) || error.fault.code === "peer/unknown") return undefined;
   // The leader may have proposed the promotion, so it is not requested again.
   if (error.fault.code === "peer/timeout") return { code: "server/timed-out" };

@@ -1,6 +1,6 @@
 import type { MemberId } from "@quorate/common";
 import type { MemberRecord } from "@quorate/datadir";
-import type { ErrorDetail, MemberChange } from "@quorate/state-machine";
+import type { Fault, MemberChange } from "@quorate/state-machine";
 import { quorumSize } from "../contract/quorum.js";
 
 /** This member's view of the cluster, against which a membership change is checked. */
@@ -19,7 +19,7 @@ export type ClusterHealth = Readonly<{
 
 /** The error for a rejected change, and its log line. */
 export type ReconfigRejection = Readonly<{
-  errorDetail: ErrorDetail;
+  fault: Fault;
   message: string;
   fields: Readonly<Record<string, unknown>>;
 }>;
@@ -47,7 +47,7 @@ function checkAdd({ isLearner }: MemberRecord, { members, isHealthy }: ClusterHe
   const isAlone = voters.length === 1 && started === 1;
   if (!isLearner && !isAlone && started < quorum) {
     return {
-      errorDetail: { code: "server/not-enough-started" },
+      fault: { code: "server/not-enough-started" },
       message: "rejecting member add request; not enough healthy members",
       fields: { "number-of-started-member": started, "number-of-quorum": quorum },
     };
@@ -65,7 +65,7 @@ function checkRemove(id: MemberId, health: ClusterHealth): ReconfigRejection | u
   const started = countStarted(staying);
   if (started < quorumSize(staying.length)) {
     return {
-      errorDetail: { code: "server/not-enough-started" },
+      fault: { code: "server/not-enough-started" },
       message: "rejecting member remove request; not enough healthy members",
       fields: {
         "requested-member-remove-id": id.toString(16),
@@ -84,7 +84,7 @@ function checkRemove(id: MemberId, health: ClusterHealth): ReconfigRejection | u
 function unhealthy(request: string, fields: ReconfigRejection["fields"]): ReconfigRejection {
   const reason = "local member has not been connected to all peers, reconfigure breaks active quorum";
   return {
-    errorDetail: { code: "server/unhealthy" },
+    fault: { code: "server/unhealthy" },
     message: `rejecting member ${request} request; ${reason}`,
     fields,
   };

@@ -1,4 +1,4 @@
-import type { ErrorDetail, MemberState } from "@quorate/state-machine";
+import type { Fault, MemberState } from "@quorate/state-machine";
 import type { Access } from "../access/access.js";
 import type { Caller, ClientRequest } from "../contract/core-link.js";
 import type { ApplyProgress } from "../contract/apply-progress.js";
@@ -30,7 +30,7 @@ type AdminCheckRequest = Readonly<{
   trace?: string | undefined;
 }>;
 /** `fault` is the error with which the leader rejects the caller, if it does. */
-type AdminCheckResponse = Readonly<{ fault?: ErrorDetail | undefined }>;
+type AdminCheckResponse = Readonly<{ fault?: Fault | undefined }>;
 
 const encode = (value: AdminCheckRequest | AdminCheckResponse): Uint8Array => Buffer.from(JSON.stringify(value));
 const decode = <T>(bytes: Uint8Array): T => JSON.parse(Buffer.from(bytes).toString());
@@ -77,12 +77,10 @@ export class AdminCheck {
   #buildRequest(caller: Caller): AdminCheckRequest {
     const applied = this.#dependencies.progress.applied.index;
     const identified = this.#dependencies.access.identify(caller);
-    return "errorDetail" in identified
-      ? { applied, token: caller.token }
-      : { applied, user: identified.identity?.user };
+    return "fault" in identified ? { applied, token: caller.token } : { applied, user: identified.identity?.user };
   }
 
-  #checkAsLeader({ applied, user, token, trace = "" }: AdminCheckRequest): ErrorDetail | undefined {
+  #checkAsLeader({ applied, user, token, trace = "" }: AdminCheckRequest): Fault | undefined {
     const { access, progress } = this.#dependencies;
     if (!access.isEnabled || progress.applied.index <= applied) return undefined;
     return access.findAdminRejection({ token, certificateName: user }, decodeTrace(Buffer.from(trace, "hex")));

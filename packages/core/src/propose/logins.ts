@@ -4,7 +4,7 @@ import { AuthUserAddRequest, AuthUserChangePasswordRequest, InternalAuthenticate
 import {
   encodeEntry,
   EntryField,
-  type ErrorDetail,
+  type Fault,
   type MemberState,
   addIdentity,
   publicError,
@@ -29,7 +29,7 @@ import type { Proposals } from "./proposals.js";
 import type { WriteQueue } from "./write-queue.js";
 
 /** The result of applying a login's entry: the encoded response, or an error. */
-type LoginOutcome = { response: Uint8Array } | { errorDetail: ErrorDetail };
+type LoginOutcome = { response: Uint8Array } | { fault: Fault };
 
 type LoginRequest = Extract<ToCore, { kind: "login" }>;
 /** A login in progress. `matchedHash` is the hash that its password was found to match. */
@@ -106,10 +106,10 @@ export class Logins implements RequestOwner {
       serve: () => this.#compare(login),
       // Clients give up watches when they cannot log in during an election. So the login retries with the next leader,
       // which is all that the client could do itself.
-      reject: (errorDetail) => {
-        if (errorDetail.code === "server/leader-changed" && this.#pending.get(login.serial) === login)
+      reject: (fault) => {
+        if (fault.code === "server/leader-changed" && this.#pending.get(login.serial) === login)
           readIndexQueue.wait(readIndexWait);
-        else this.#reject(login, errorDetail);
+        else this.#reject(login, fault);
       },
     };
     const timeout = this.#startTimeout(request.serial);
@@ -126,9 +126,9 @@ export class Logins implements RequestOwner {
   applied(serial: number, outcome: LoginOutcome): void {
     const login = this.#pending.get(serial);
     if (login === undefined) return; // its client has gone
-    if ("errorDetail" in outcome && outcome.errorDetail.code === "auth/old-revision") return this.#compare(login);
+    if ("fault" in outcome && outcome.fault.code === "auth/old-revision") return this.#compare(login);
     this.#remove(serial);
-    if ("errorDetail" in outcome) this.#dependencies.requests.fail(serial, outcome.errorDetail);
+    if ("fault" in outcome) this.#dependencies.requests.fail(serial, outcome.fault);
     else this.#dependencies.requests.respond(serial, [outcome.response]);
   }
 
@@ -162,7 +162,7 @@ export class Logins implements RequestOwner {
         const entry = this.#encodeChange(serial, change, Buffer.from(hash).toString("base64"));
         this.#proposeFor(caller, serial, entry, trace);
       },
-      (error: unknown) => this.#dependencies.requests.fail(serial, errorDetailOf(error)),
+      (error: unknown) => this.#dependencies.requests.fail(serial, faultOf(error)),
     );
   }
 
@@ -190,7 +190,7 @@ export class Logins implements RequestOwner {
     try {
       hash = auth.passwordHashOf(login.user);
     } catch (error) {
-      return this.#rejectCredentials(login, errorDetailOf(error));
+      return this.#rejectCredentials(login, faultOf(error));
     }
     const { revision } = auth;
     if (login.matchedHash === hash) return this.#propose(login, revision);
@@ -210,7 +210,7 @@ export class Logins implements RequestOwner {
         login.matchedHash = hash;
         this.#propose(login, revision);
       },
-      (error: unknown) => this.#reject(login, errorDetailOf(error)),
+      (error: unknown) => this.#reject(login, faultOf(error)),
     );
   }
 
@@ -231,15 +231,15 @@ export class Logins implements RequestOwner {
     });
   }
 
-  #rejectCredentials(login: Login, errorDetail: ErrorDetail): void {
+  #rejectCredentials(login: Login, fault: Fault): void {
     // Clients with credentials also try to log in while authentication is disabled, and then go on without a token.
     if (this.#dependencies.state.auth.isEnabled)
-      this.#failures.add(login.user, login.caller, publicError(errorDetail).message);
-    this.#reject(login, errorDetail);
+      this.#failures.add(login.user, login.caller, publicError(fault).message);
+    this.#reject(login, fault);
   }
 
-  #reject({ serial }: Login, errorDetail: ErrorDetail): void {
-    if (this.#remove(serial) !== undefined) this.#dependencies.requests.fail(serial, errorDetail);
+  #reject({ serial }: Login, fault: Fault): void {
+    if (this.#remove(serial) !== undefined) this.#dependencies.requests.fail(serial, fault);
   }
 
   /** Starts the request timeout for a wait on the cluster. */
@@ -273,7 +273,7 @@ export class Logins implements RequestOwner {
 }
 
 /** Returns the detail of an `AuthError`. Any other error is a bug, and is rethrown. */
-function errorDetailOf(error: unknown): ErrorDetail {
+function faultOf(error: unknown): Fault {
   if (error instanceof AuthError) return error.fault;
   throw error;
 }

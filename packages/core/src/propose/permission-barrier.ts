@@ -1,11 +1,11 @@
-import type { ErrorDetail } from "@quorate/state-machine";
+import type { Fault } from "@quorate/state-machine";
 import type { PendingRequests } from "../contract/pending-requests.js";
 import type { ReadIndexQueue, WaitingRead } from "../lead/read-index-queue.js";
 
 type Dependencies = Readonly<{
   readIndexQueue: Pick<ReadIndexQueue, "wait" | "remove">;
   requests: Pick<PendingRequests, "hasPermissionCheck" | "recheckPermission" | "waits">;
-  fail(serial: number, errorDetail: ErrorDetail): void;
+  fail(serial: number, fault: Fault): void;
 }>;
 
 /**
@@ -26,13 +26,13 @@ export class PermissionBarrier {
   pass(serial: number, send: () => void): void {
     const { readIndexQueue, requests, fail } = this.#dependencies;
     if (!requests.hasPermissionCheck(serial)) return send();
-    const onReadIndex = (readErrorDetail?: ErrorDetail): void => {
+    const onReadIndex = (readFault?: Fault): void => {
       if (!this.#waiting.delete(serial) || !requests.hasPermissionCheck(serial)) return;
       requests.waits?.end(serial);
-      if (readErrorDetail?.code === "server/leader-changed") return this.pass(serial, send);
-      const errorDetail = readErrorDetail ?? requests.recheckPermission(serial);
-      if (errorDetail === undefined) send();
-      else fail(serial, errorDetail);
+      if (readFault?.code === "server/leader-changed") return this.pass(serial, send);
+      const fault = readFault ?? requests.recheckPermission(serial);
+      if (fault === undefined) send();
+      else fail(serial, fault);
     };
     const read: WaitingRead = { isBackground: true, serve: onReadIndex, reject: onReadIndex };
     this.#waiting.set(serial, read);

@@ -1,6 +1,6 @@
 import type { Clock, MemberId, SpanContext, Timer } from "@quorate/common";
 import type { ConfChange, RaftFault, RaftNode } from "@quorate/raft";
-import { encodeEntry, type ErrorDetail, type RequestId } from "@quorate/state-machine";
+import { encodeEntry, type Fault, type RequestId } from "@quorate/state-machine";
 import type { CoreObserver } from "../contract/core-options.js";
 import type { InputQueue } from "../contract/input-queue.js";
 import type { ApplyProgress } from "../contract/apply-progress.js";
@@ -57,7 +57,7 @@ export class Proposals {
     this.#dependencies = dependencies;
     this.barrier = new PermissionBarrier({
       ...dependencies,
-      fail: (serial, errorDetail) => this.#reject(serial, errorDetail),
+      fail: (serial, fault) => this.#reject(serial, fault),
     });
     this.#held = new HeldProposals(options, ports);
     this.#clock = ports.clock;
@@ -193,14 +193,14 @@ export class Proposals {
   }
 
   /** Fails a proposal that Raft has rejected. Raft also reports those that `hold` has kept, which are ignored here. */
-  handleRejection(errorDetail: RaftFault): void {
-    if (!("proposalId" in errorDetail) || errorDetail.proposalId === undefined) return;
-    const serial = errorDetail.proposalId;
-    if (errorDetail.code === "raft/conf-change-refused" && this.#retryChange(serial)) return;
-    if (errorDetail.code !== "raft/proposal-dropped") return this.#fail(serial, errorDetail);
-    if (isRetryableWithLeader(errorDetail.reason)) return;
-    const isOverload = errorDetail.reason === "uncommitted-limit";
-    this.#fail(serial, isOverload ? { code: "server/too-many-requests" } : errorDetail);
+  handleRejection(fault: RaftFault): void {
+    if (!("proposalId" in fault) || fault.proposalId === undefined) return;
+    const serial = fault.proposalId;
+    if (fault.code === "raft/conf-change-refused" && this.#retryChange(serial)) return;
+    if (fault.code !== "raft/proposal-dropped") return this.#fail(serial, fault);
+    if (isRetryableWithLeader(fault.reason)) return;
+    const isOverload = fault.reason === "uncommitted-limit";
+    this.#fail(serial, isOverload ? { code: "server/too-many-requests" } : fault);
   }
 
   stop(): void {
@@ -243,9 +243,9 @@ export class Proposals {
   }
 
   /** Like `#fail`, and first cancels the request at the component that has registered it. */
-  #reject(serial: number, errorDetail: ErrorDetail): void {
+  #reject(serial: number, fault: Fault): void {
     this.#dependencies.requests.cancel(serial);
-    this.#fail(serial, errorDetail);
+    this.#fail(serial, fault);
   }
 
   #retryChange(serial: number): boolean {
@@ -257,10 +257,10 @@ export class Proposals {
     return true;
   }
 
-  #fail(serial: number, errorDetail: ErrorDetail): void {
+  #fail(serial: number, fault: Fault): void {
     this.#dependencies.forwarded.delete(serial);
     this.#observe.proposalFailed();
-    this.#dependencies.spans.dropped(serial, errorDetail.code);
-    this.#dependencies.requests.fail(serial, errorDetail);
+    this.#dependencies.spans.dropped(serial, fault.code);
+    this.#dependencies.requests.fail(serial, fault);
   }
 }

@@ -1,7 +1,7 @@
 import type { Revision, SpanContext, Steps, Wait } from "@quorate/common";
 import type { PieceSink, RangeQuery, Snapshot } from "@quorate/mvcc";
 import type { RangeTotals } from "@quorate/mvcc/internal";
-import { encodeRangeResponse, type ErrorDetail, lengthOf, MessageBuilder } from "@quorate/state-machine";
+import { encodeRangeResponse, type Fault, lengthOf, MessageBuilder } from "@quorate/state-machine";
 import type { RequestOwner } from "../contract/pending-requests.js";
 import type { PacedJob } from "../respond/pacer.js";
 import type { ResponseDependencies } from "../respond/responses.js";
@@ -25,7 +25,7 @@ export type StreamedRange = Readonly<{
    */
   chunkBytes: number;
   /** Called before each chunk, because the caller may have lost the permission to read the range since the last one. */
-  findRejection: () => ErrorDetail | undefined;
+  findRejection: () => Fault | undefined;
   trace: SpanContext | undefined;
 }>;
 
@@ -91,9 +91,9 @@ export class RangeStream implements PacedJob, RequestOwner {
   }
 
   pull(): void {
-    const errorDetail = this.#call.findRejection();
-    if (errorDetail === undefined) this.#dependencies.pacer.schedule(this, { sends: true });
-    else this.abort(errorDetail);
+    const fault = this.#call.findRejection();
+    if (fault === undefined) this.#dependencies.pacer.schedule(this, { sends: true });
+    else this.abort(fault);
   }
 
   cancel(): void {
@@ -103,9 +103,9 @@ export class RangeStream implements PacedJob, RequestOwner {
     this.#addHeldBytes(-this.#bufferedBytes);
   }
 
-  abort(errorDetail: ErrorDetail): void {
+  abort(fault: Fault): void {
     this.cancel();
-    this.#dependencies.requests.fail(this.#call.serial, errorDetail);
+    this.#dependencies.requests.fail(this.#call.serial, fault);
   }
 
   *#read(): Steps<RangeTotals> {

@@ -3,7 +3,7 @@ import type { Snapshot } from "@quorate/mvcc";
 import type { TxnRequest } from "@quorate/proto";
 import {
   countTxn,
-  type ErrorDetail,
+  type Fault,
   findPlanError,
   RetainedTxn,
   type MemberState,
@@ -31,15 +31,13 @@ export class ReadTxnBody extends RetainedTxn implements DeferredResponse {
     this.#header = header;
   }
 
-  *write(out: ResponseWriter): Steps<ErrorDetail | undefined> {
+  *write(out: ResponseWriter): Steps<Fault | undefined> {
     const { snapshot } = this;
     // The plan holds the branch that each transaction takes. It is kept from the first encoding for the second.
     const plan = this.plan ?? (yield* this.chooseBranches());
-    const errorDetail = findPlanError(this.#state, snapshot, plan);
-    if (errorDetail === undefined && !this.#isCounted) countTxn(this.#state.operations, plan, "read");
+    const fault = findPlanError(this.#state, snapshot, plan);
+    if (fault === undefined && !this.#isCounted) countTxn(this.#state.operations, plan, "read");
     this.#isCounted = true;
-    return (
-      errorDetail ?? (yield* writeTxnResponse(out.raw(this.#header), { plan, snapshot, counts: [], trace: this.trace }))
-    );
+    return fault ?? (yield* writeTxnResponse(out.raw(this.#header), { plan, snapshot, counts: [], trace: this.trace }));
   }
 }

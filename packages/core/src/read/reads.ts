@@ -4,7 +4,7 @@ import { type MirrorState, MvccError, type RangeQuery, type Snapshot } from "@qu
 import { MemberListResponse, TxnRequest } from "@quorate/proto";
 import {
   encodeRangeResponse,
-  type ErrorDetail,
+  type Fault,
   type MemberState,
   memberToWire,
   MessageBuilder,
@@ -139,9 +139,9 @@ export class Reads {
     this.#dependencies.spans.endWait(serial);
   }
 
-  reject(request: ReadRequest, errorDetail: ErrorDetail): void {
+  reject(request: ReadRequest, fault: Fault): void {
     this.endWaitSpan(request);
-    this.#dependencies.requests.fail(request.serial, errorDetail);
+    this.#dependencies.requests.fail(request.serial, fault);
   }
 
   /** Times out a range. @returns false if no such read waits for a ReadIndex. */
@@ -173,10 +173,10 @@ export class Reads {
     this.#dependencies.requests.fail(read.serial, { code: "server/timed-out" });
   }
 
-  #findRejection(request: ReadRequest): ErrorDetail | undefined {
+  #findRejection(request: ReadRequest): Fault | undefined {
     const { access, progress } = this.#dependencies;
     if (this.#isStopped) return { code: "server/stopped" };
-    if (progress.halt?.rejectsReads === true && request.kind !== "member-list") return progress.halt.errorDetail;
+    if (progress.halt?.rejectsReads === true && request.kind !== "member-list") return progress.halt.fault;
     if (!access.isEnabled) return undefined;
     return request.kind === "store-news" ? { code: "auth/permission-denied" } : access.findRejection(request);
   }
@@ -208,11 +208,11 @@ export class Reads {
       const { revision } = access;
       let parent = result === undefined ? span?.trace : undefined;
       const write = (out: ResponseWriter) => writeRange(out.raw(header), snapshot, query, parent);
-      const onFirstPassEnd = (failure: ErrorDetail | undefined): ErrorDetail | undefined => {
+      const onFirstPassEnd = (failure: Fault | undefined): Fault | undefined => {
         parent = undefined; // A large response is encoded twice. Only the first pass has a span.
-        const errorDetail = failure ?? this.#findLateRejection(revision);
-        this.#recordRange(span, startMs, errorDetail);
-        return errorDetail;
+        const fault = failure ?? this.#findLateRejection(revision);
+        this.#recordRange(span, startMs, fault);
+        return fault;
       };
       respond(responses, {
         serial,
@@ -223,18 +223,18 @@ export class Reads {
         onFirstPassEnd,
       });
     } catch (error) {
-      this.#fail(serial, error, (errorDetail) => this.#recordRange(span, startMs, errorDetail));
+      this.#fail(serial, error, (fault) => this.#recordRange(span, startMs, fault));
     }
   }
 
-  #recordRange(span: ReadSpan | undefined, startMs: number, errorDetail: ErrorDetail | undefined): void {
+  #recordRange(span: ReadSpan | undefined, startMs: number, fault: Fault | undefined): void {
     const { clock, observe } = this.#ports;
-    span?.end(errorDetail);
-    observe.rangeServed((clock.monotonicMs() - startMs) / 1000, errorDetail === undefined);
+    span?.end(fault);
+    observe.rangeServed((clock.monotonicMs() - startMs) / 1000, fault === undefined);
   }
 
   /** A large read spans several event loop iterations, during which the caller may lose its permission. */
-  #findLateRejection(authRevision: Access["revision"]): ErrorDetail | undefined {
+  #findLateRejection(authRevision: Access["revision"]): Fault | undefined {
     const { access } = this.#dependencies;
     return access.isEnabled && access.revision !== authRevision ? { code: "auth/old-revision" } : undefined;
   }
@@ -265,11 +265,11 @@ export class Reads {
     const { revision } = access;
     const body = new ReadTxnBody(state, request, snapshot, header);
     body.trace = span?.trace;
-    const onFirstPassEnd = (failure: ErrorDetail | undefined): ErrorDetail | undefined => {
+    const onFirstPassEnd = (failure: Fault | undefined): Fault | undefined => {
       body.trace = undefined;
-      const errorDetail = failure ?? this.#findLateRejection(revision);
-      span?.end(errorDetail);
-      return errorDetail;
+      const fault = failure ?? this.#findLateRejection(revision);
+      span?.end(fault);
+      return fault;
     };
     respond(responses, { serial, account: { flow, request: readRequest }, body, isApplied: false, onFirstPassEnd });
   }
@@ -280,7 +280,7 @@ export class Reads {
   }
 
   /** The revision was compacted or lies in the future, or a snapshot has replaced the database. */
-  #fail(serial: number, error: unknown, onError?: (errorDetail: ErrorDetail) => void): void {
+  #fail(serial: number, error: unknown, onError?: (fault: Fault) => void): void {
     if (!(error instanceof MvccError)) return this.#ports.fatal(toError(error));
     onError?.(error.fault);
     this.#dependencies.requests.fail(serial, error.fault);
@@ -310,8 +310,8 @@ class ReadIndexRead implements WaitingRead, RequestOwner {
     this.#reads.serve(this.request);
   }
 
-  reject(errorDetail: ErrorDetail): void {
-    this.#reads.reject(this.request, errorDetail);
+  reject(fault: Fault): void {
+    this.#reads.reject(this.request, fault);
   }
 
   cancel(): void {
@@ -341,9 +341,9 @@ class FutureRevisionRead extends ReadIndexRead {
     super.serve();
   }
 
-  override reject(errorDetail: ErrorDetail): void {
+  override reject(fault: Fault): void {
     this.#timer.cancel();
-    super.reject(errorDetail);
+    super.reject(fault);
   }
 
   override cancel(): void {

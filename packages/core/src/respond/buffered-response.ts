@@ -1,4 +1,4 @@
-import { type ErrorDetail, lengthOf } from "@quorate/state-machine";
+import { type Fault, lengthOf } from "@quorate/state-machine";
 import type { RequestOwner } from "../contract/pending-requests.js";
 import type { WorkAccount } from "../schedule/scheduler.js";
 import type { PacedJob } from "./pacer.js";
@@ -67,8 +67,8 @@ export class BufferedResponse implements PacedJob, RequestOwner {
     this.#ended();
   }
 
-  abort(errorDetail: ErrorDetail): void {
+  abort(fault: Fault): void {
     this.cancel();
-    this.#dependencies.requests.fail(this.#serial, errorDetail);
+    this.#dependencies.requests.fail(this.#serial, fault);
   }
 }

@@ -3,7 +3,7 @@ import { toError } from "@quorate/common/internal";
 import { MvccError } from "@quorate/mvcc";
 import { isCorruptionError, type MemberStore } from "@quorate/mvcc/internal";
 import type { CorePorts } from "../contract/core-options.js";
-import type { ErrorDetail } from "@quorate/state-machine";
+import type { Fault } from "@quorate/state-machine";
 import type { Ticket } from "../schedule/fair-queue.js";
 import type { WorkAccount, Queued, Scheduler } from "../schedule/scheduler.js";
 import type { RequestWaits, ResponsePhase } from "../tracing/request-waits.js";
@@ -40,7 +40,7 @@ export interface PacedJob {
   spill?(open: (request: SpillRequest) => SpillFile): boolean;
   step(): void;
   /** Ends it with an error, and releases what it holds. */
-  abort(errorDetail: ErrorDetail): void;
+  abort(fault: Fault): void;
 }
 
 /** More costly responses at a time would be no faster, since they share one thread. */

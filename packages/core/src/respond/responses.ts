@@ -1,5 +1,5 @@
 import { assert, type Revision, type Steps } from "@quorate/common";
-import { type ErrorDetail, lengthOf, publicError, type DeferredResponse, ResponseWriter } from "@quorate/state-machine";
+import { type Fault, lengthOf, publicError, type DeferredResponse, ResponseWriter } from "@quorate/state-machine";
 import type { RequestOwner, PendingRequests } from "../contract/pending-requests.js";
 import { messageBytesMax } from "../contract/core-options.js";
 import type { WorkAccount } from "../schedule/scheduler.js";
@@ -19,7 +19,7 @@ export type Response = Readonly<{
    * Called once, when the first pass over the response has finished or failed.
    * @returns an error if the response must not be sent after all.
    */
-  onFirstPassEnd?: ((errorDetail: ErrorDetail | undefined) => ErrorDetail | undefined) | undefined;
+  onFirstPassEnd?: ((fault: Fault | undefined) => Fault | undefined) | undefined;
 }>;
 
 export type ResponseDependencies = Readonly<{
@@ -57,7 +57,7 @@ class ResponseJob implements PacedJob, RequestOwner {
   /** Undefined once nothing more has to be read. */
   #body: DeferredResponse | undefined;
   #writer = new ResponseWriter();
-  #steps: Steps<ErrorDetail | undefined> | undefined;
+  #steps: Steps<Fault | undefined> | undefined;
   /** Undefined until the response has been measured. */
   #remainingBytes: number | undefined;
   /** The unsent parts of a buffered response, in reverse order. */
@@ -111,7 +111,7 @@ class ResponseJob implements PacedJob, RequestOwner {
     if (this.#spill !== undefined) return this.#spill.phase !== "refused";
     const file = open({
       bytes: this.#remainingBytes,
-      cancel: ({ fault: errorDetail }) => this.#spill && this.abort(errorDetail),
+      cancel: ({ fault }) => this.#spill && this.abort(fault),
     });
     this.#spill = { file, phase: "opening" };
     void file.opened.then((isOpen) => {
@@ -137,13 +137,11 @@ class ResponseJob implements PacedJob, RequestOwner {
     this.#endFirstPass({ code: "server/deadline" });
   }
 
-  abort(errorDetail: ErrorDetail): void {
+  abort(fault: Fault): void {
     const { serial, isApplied } = this.#response;
     this.#release();
-    this.#endFirstPass(errorDetail);
-    const reported: ErrorDetail = isApplied
-      ? { code: "server/response-lost", reason: publicError(errorDetail).message }
-      : errorDetail;
+    this.#endFirstPass(fault);
+    const reported: Fault = isApplied ? { code: "server/response-lost", reason: publicError(fault).message } : fault;
     this.#dependencies.requests.fail(serial, reported);
   }
 
@@ -158,8 +156,8 @@ class ResponseJob implements PacedJob, RequestOwner {
     this.isCostly ||= memory.sortBytes > sortBytes;
     if (writer.length > messageBytesMax) return this.abort({ code: "server/answer-too-large" });
     if (step.done === true) {
-      const errorDetail = step.value ?? this.#endFirstPass(undefined);
-      if (errorDetail !== undefined) return this.abort(errorDetail);
+      const fault = step.value ?? this.#endFirstPass(undefined);
+      if (fault !== undefined) return this.abort(fault);
       this.#setHeldBytes(0);
       if (writer.isBuffering && memory.maySendAtOnce(writer.length)) {
         this.#release();
@@ -287,7 +285,7 @@ class ResponseJob implements PacedJob, RequestOwner {
     requests.respondChunk(this.#response.serial, chunk, remainingBytes);
   }
 
-  #next(): IteratorResult<undefined, ErrorDetail | undefined> {
+  #next(): IteratorResult<undefined, Fault | undefined> {
     try {
       this.#steps ??= (this.#body as DeferredResponse).write(this.#writer);
       return this.#steps.next();
@@ -296,10 +294,10 @@ class ResponseJob implements PacedJob, RequestOwner {
     }
   }
 
-  #endFirstPass(errorDetail: ErrorDetail | undefined): ErrorDetail | undefined {
+  #endFirstPass(fault: Fault | undefined): Fault | undefined {
     if (this.#isFirstPassEnded) return undefined;
     this.#isFirstPassEnded = true;
-    return this.#response.onFirstPassEnd?.(errorDetail);
+    return this.#response.onFirstPassEnd?.(fault);
   }
 
   #setHeldBytes(bytes: number): void {

@@ -1,9 +1,9 @@
 import type { Steps } from "@quorate/common";
-import type { ErrorDetail } from "@quorate/state-machine";
+import type { Fault } from "@quorate/state-machine";
 import type { WorkAccount } from "../schedule/scheduler.js";
 import type { PacedJob, ResponsePacer } from "./pacer.js";
 
-export type Outcome<Result> = { result: Result } | { errorDetail: ErrorDetail };
+export type Outcome<Result> = { result: Result } | { fault: Fault };
 
 /**
  * Runs a generator one step (up to its next `yield`) at a time in the scheduler, so that other work runs in between.
@@ -24,10 +24,10 @@ export function runPaced<Result>(
       if (step.done === true) done(step.value);
       else pacer.schedule(job, { sends: false });
     },
-    abort: (errorDetail) => {
+    abort: (fault) => {
       pacer.forget(job);
-      steps.return({ errorDetail });
-      done({ errorDetail });
+      steps.return({ fault });
+      done({ fault });
     },
   };
   pacer.schedule(job, { sends: false });

@@ -47,7 +47,7 @@ export interface ApplySpan {
   /** The span of the call, if this member responds to it. */
   readonly call: SpanContext | undefined;
   /** @param outcome the error code of a rejected entry, or its changes. */
-  end(outcome: { errorDetail: string } | { committed: Committed | LargeCommit | undefined }): void;
+  end(outcome: { fault: string } | { committed: Committed | LargeCommit | undefined }): void;
 }
 
 /**
@@ -278,7 +278,7 @@ export class ProposalSpans {
       context: span.spanContext(),
       call: traced && trace.getSpanContext(traced.parent),
       end: (outcome) => {
-        if ("errorDetail" in outcome) span.setAttribute("error.type", outcome.errorDetail);
+        if ("fault" in outcome) span.setAttribute("error.type", outcome.fault);
         else if (outcome.committed !== undefined) setCommitAttributes(span, outcome.committed);
         span.end();
         traced?.root?.end();
@@ -287,15 +287,15 @@ export class ProposalSpans {
   }
 
   /** A request will not be applied here, because it was rejected or its caller has gone. */
-  dropped(serial: Key, errorDetail: string): void {
-    this.raft?.dropped(serial, errorDetail);
+  dropped(serial: Key, fault: string): void {
+    this.raft?.dropped(serial, fault);
     const traced = this.#take(serial);
     if (traced === undefined) return;
     this.#traceApplyWait(traced);
     traced.replicate?.end();
-    traced.propose.setAttribute("error.type", errorDetail);
+    traced.propose.setAttribute("error.type", fault);
     endPropose(traced);
-    traced.root?.setAttribute("error.type", errorDetail).end();
+    traced.root?.setAttribute("error.type", fault).end();
   }
 
   /** The caller no longer waits for a request. If that is already applied, its remaining spans end by themselves. */

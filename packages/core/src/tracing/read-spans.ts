@@ -1,6 +1,6 @@
 import { ROOT_CONTEXT, type Span, type SpanContext, type Tracer, trace } from "@opentelemetry/api";
 import type { Clock, LogIndex } from "@quorate/common";
-import type { ErrorDetail } from "@quorate/state-machine";
+import type { Fault } from "@quorate/state-machine";
 import type { ProposalSpans } from "./proposal-spans.js";
 import { startPastWait } from "./wait-span.js";
 import type { WaitingRequest } from "./waiting-request.js";
@@ -14,7 +14,7 @@ const tracedMax = 10_000;
 export type ReadSpan = Readonly<{
   /** The parent of the store's spans. */
   trace: SpanContext;
-  end(errorDetail: ErrorDetail | undefined): void;
+  end(fault: Fault | undefined): void;
 }>;
 
 /** A read that may not be served yet. `applyWaitSpan` starts once its read index is known. */
@@ -152,8 +152,8 @@ export class ReadSpans {
     const span = tracer.startSpan(name, {}, trace.setSpanContext(ROOT_CONTEXT, caller));
     return {
       trace: span.spanContext(),
-      end: (errorDetail) => {
-        if (errorDetail !== undefined) span.setAttribute("error.type", errorDetail.code);
+      end: (fault) => {
+        if (fault !== undefined) span.setAttribute("error.type", fault.code);
         span.end();
       },
     };

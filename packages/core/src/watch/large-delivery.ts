@@ -1,6 +1,6 @@
 import type { Revision } from "@quorate/common";
 import type { LargeBatch } from "@quorate/mvcc/internal";
-import { type ErrorDetail, lengthOf } from "@quorate/state-machine";
+import { type Fault, lengthOf } from "@quorate/state-machine";
 import type { PacedJob, ResponsePacer } from "../respond/pacer.js";
 import type { ResponseMemory } from "../respond/response-memory.js";
 import type { WorkAccount } from "../schedule/scheduler.js";
@@ -15,8 +15,8 @@ export interface LargeDeliverySink {
   stalledMs(): number;
   /** Sends the next events, after which `remainingBytes` remain. */
   send(events: readonly Uint8Array[], remainingBytes: number): void;
-  /** @param errorDetail is set if the stream has to end, because the partly sent revision cannot be completed. */
-  ended(errorDetail: ErrorDetail | undefined): void;
+  /** @param fault is set if the stream has to end, because the partly sent revision cannot be completed. */
+  ended(fault: Fault | undefined): void;
 }
 
 /**
@@ -84,8 +84,8 @@ export class LargeDelivery implements PacedJob {
   }
 
   /** The client opens a new stream, and learns there whether its revision has been compacted. */
-  abort(errorDetail: ErrorDetail): void {
-    this.#end(errorDetail.code === "mvcc/compacted" ? { code: "server/watch-interrupted" } : errorDetail);
+  abort(fault: Fault): void {
+    this.#end(fault.code === "mvcc/compacted" ? { code: "server/watch-interrupted" } : fault);
   }
 
   /** The stream has been closed. */
@@ -96,8 +96,8 @@ export class LargeDelivery implements PacedJob {
     this.#batch.close();
   }
 
-  #end(errorDetail: ErrorDetail | undefined): void {
+  #end(fault: Fault | undefined): void {
     this.cancel();
-    this.#sink.ended(errorDetail);
+    this.#sink.ended(fault);
   }
 }

@@ -14,7 +14,7 @@ import {
 } from "@quorate/mvcc";
 import { type LargeBatch, splitBatch } from "@quorate/mvcc/internal";
 import { type CompactionRequest, WatchRequest, type WatchCreateRequest } from "@quorate/proto";
-import { type ErrorDetail, lengthOf, type MemberState } from "@quorate/state-machine";
+import { type Fault, lengthOf, type MemberState } from "@quorate/state-machine";
 import type { Access } from "../access/access.js";
 import { WatchAccess } from "../access/watch-access.js";
 import type { ResponseHeaders } from "../contract/response-headers.js";
@@ -454,9 +454,9 @@ export class WatchStreams {
     }
   }
 
-  #fail(stream: Stream, errorDetail: ErrorDetail): void {
+  #fail(stream: Stream, fault: Fault): void {
     this.#close(stream.id);
-    this.#emit({ kind: "fail", serial: stream.id, errorDetail });
+    this.#emit({ kind: "fail", serial: stream.id, fault });
   }
 
   #create(stream: Stream, request: WatchCreateRequest): void {
@@ -601,7 +601,7 @@ export class WatchStreams {
         if (isFragmented) this.#sendFragments(watch, revision, events, { isLast: remainingBytes === 0, traces });
         else this.#send(stream, [...prefix.splice(0), joined(events)], remainingBytes);
       },
-      ended: (errorDetail) => this.#largeEnded(stream, errorDetail),
+      ended: (fault) => this.#largeEnded(stream, fault),
     });
     stream.largeDelivery.start();
     return true;
@@ -613,18 +613,18 @@ export class WatchStreams {
    */
   #failed(watch: Watch, error: Error): void {
     this.#onCorruption?.(error);
-    const errorDetail: ErrorDetail =
+    const fault: Fault =
       error instanceof MvccError ? error.fault : { code: "mvcc/corrupt", path: "", reason: error.message };
     if (isProbableBug(error)) {
       const reason = "an event of this watch has a record that cannot be decoded, which is probably a bug";
       return this.#end(watch, this.#responseEncoder.ended(watch.id, this.#mvcc.revision, reason));
     }
-    this.#fail(watch.stream, errorDetail);
+    this.#fail(watch.stream, fault);
   }
 
-  #largeEnded(stream: Stream, errorDetail: ErrorDetail | undefined): void {
+  #largeEnded(stream: Stream, fault: Fault | undefined): void {
     stream.largeDelivery = undefined;
-    if (errorDetail !== undefined) return this.#fail(stream, errorDetail);
+    if (fault !== undefined) return this.#fail(stream, fault);
     for (const parts of stream.held.splice(0)) this.#send(stream, parts);
     this.#catchUp.wake(stream);
   }

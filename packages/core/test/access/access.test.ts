@@ -34,7 +34,7 @@ describe("a caller", () => {
 
   it("with an invalid token is refused, even with root's certificate", () => {
     const { access } = build();
-    expect(access.identify(certified("root", "forged.1"))).toEqual({ errorDetail: { code: "auth/invalid-token" } });
+    expect(access.identify(certified("root", "forged.1"))).toEqual({ fault: { code: "auth/invalid-token" } });
   });
 });
 

@@ -50,6 +50,6 @@ describe("PendingRequests", () => {
     const { requests, sent } = buildRequests();
     requests.register(1, {});
     expect([requests.timeOut(1, 7000), requests.timeOut(1, 7000)]).toEqual([true, false]);
-    expect(sent).toEqual([{ kind: "fail", serial: 1, errorDetail: { code: "server/timed-out" } }]);
+    expect(sent).toEqual([{ kind: "fail", serial: 1, fault: { code: "server/timed-out" } }]);
   });
 });

@@ -19,7 +19,7 @@ function judge(members: string, change: MemberChange): string {
   const known = members.split(" ").map(buildMember);
   const isHealthy = (id: MemberId): boolean => known.some((member) => member.id === id && !member.isDown);
   const obstacle = checkReconfig(change, { members: known, isConnected: isHealthy, isHealthy });
-  return obstacle?.errorDetail.code ?? "allowed";
+  return obstacle?.fault.code ?? "allowed";
 }
 
 describe("checkReconfig", () => {

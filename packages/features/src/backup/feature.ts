@@ -58,12 +58,12 @@ export function openBackupFeature(
   }
   const status = async (): Promise<RpcResult<BackupResponse>> => {
     const members = [...(await memberConditions.all())];
-    if (members.every((member) => member.backup === undefined)) return { errorDetail: { code: "server/no-backup" } };
+    if (members.every((member) => member.backup === undefined)) return { fault: { code: "server/no-backup" } };
     return { response: BackupResponse.create({ members }) };
   };
   const backUpNow = async (): Promise<RpcResult<BackupResponse>> => {
-    if (backup === undefined) return { errorDetail: { code: "server/no-backup" } };
-    return (await backup.requestBase()) ? status() : { errorDetail: { code: "server/no-uploader" } };
+    if (backup === undefined) return { fault: { code: "server/no-backup" } };
+    return (await backup.requestBase()) ? status() : { fault: { code: "server/no-uploader" } };
   };
   return {
     backup,

@@ -33,7 +33,7 @@ export async function diagnose(
   const members = mergeConditions(collected, relayed?.members ?? []);
   const sinceUs = (ports.clock.wallMs() - reportWindowMs) * 1000;
   const slowRequests =
-    "errorDetail" in listing ? [] : listing.response.traces.filter(({ startUs }) => Number(startUs) >= sinceUs);
+    "fault" in listing ? [] : listing.response.traces.filter(({ startUs }) => Number(startUs) >= sinceUs);
   const alarms = state.alarms.list(AlarmType.NONE);
   const hasLeader = leadership.leader !== undefined;
   const more = await moreFindings(members);

@@ -16,7 +16,7 @@ const limitMax = 1000;
 /** Allows for the peer to collect spans from the other members before it responds. */
 const peerTimeoutMs = 3000;
 
-const unknownTraceError = { errorDetail: { code: "server/unknown-trace" } } as const;
+const unknownTraceError = { fault: { code: "server/unknown-trace" } } as const;
 
 /**
  * Serves `Traces` and `Trace`: lists the slow and failed requests that members retain, and shows one with its spans.

@@ -132,7 +132,7 @@ export class CorruptionHandler {
    */
   onCorruption(error: Error, { halts: haltsApply } = { halts: false }): void {
     // A halted member rejects requests with the error that halted it, which is not a new detection.
-    if (error instanceof MvccError && error.fault === this.#kernel.progress.halt?.errorDetail) return;
+    if (error instanceof MvccError && error.fault === this.#kernel.progress.halt?.fault) return;
     this.detectionCount++;
     const isBug = isProbableBug(error) || this.#hasSurvivedRepair(error);
     if (isBug) this.#reportBug(error);
@@ -278,7 +278,7 @@ export class CorruptionHandler {
     const { progress, files, options, ports } = this.#kernel;
     if (progress.halt?.rejectsReads === true || (progress.halt !== undefined && !rejectsReads)) return;
     const reason = describeCorruption(error);
-    progress.halt = { errorDetail: { code: "mvcc/corrupt", path: options.databasePath, reason }, rejectsReads };
+    progress.halt = { fault: { code: "mvcc/corrupt", path: options.databasePath, reason }, rejectsReads };
     const fields = { error: reason, "applied-index": progress.applied.index, "serves-reads": !rejectsReads };
     ports.logger.error("stopped applying entries, which could depend on corrupt data; this member still votes", fields);
     this.#diversion.onApplyHalted();

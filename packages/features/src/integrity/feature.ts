@@ -68,7 +68,7 @@ export function openIntegrity(
 
   const status = async () => ({ response: { members: [...(await memberConditions.all())] } });
   const repair = async (member: MemberId): Promise<RpcResult<Partial<IntegrityResponse>>> => {
-    if (state.membership.get(member) === undefined) return { errorDetail: { code: "server/member-not-found" } };
+    if (state.membership.get(member) === undefined) return { fault: { code: "server/member-not-found" } };
     const before = await status();
     try {
       if (member === state.member) await corruptionHandler.requestRepair();
@@ -79,7 +79,7 @@ export function openIntegrity(
       return before;
     } catch (error) {
       return {
-        errorDetail: {
+        fault: {
           code: "server/repair-refused",
           reason: `${otherMembers.nameOf(member)}: ${describeObstacle(error)}`,
         },

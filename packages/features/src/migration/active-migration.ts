@@ -23,7 +23,7 @@ import {
   EntryField,
   type EtcdFacts,
   type EtcdApplyOverrides,
-  type ErrorDetail,
+  type Fault,
   fieldOf,
   MigrationStop,
 } from "@quorate/state-machine";
@@ -146,9 +146,9 @@ export class ActiveMigration implements MigrationWork {
     const { state, requests } = this.#dependencies;
     switch (message.kind) {
       case "member-change": {
-        const errorDetail = screenMemberRequest(state, message.request);
-        if (errorDetail === undefined) return message;
-        requests.fail(message.serial, errorDetail);
+        const fault = screenMemberRequest(state, message.request);
+        if (fault === undefined) return message;
+        requests.fail(message.serial, fault);
         return undefined;
       }
       case "propose": {
@@ -156,7 +156,7 @@ export class ActiveMigration implements MigrationWork {
         // The result is either the entry to propose, possibly rewritten, or the error with which to reject the request.
         const screened = screenEntry(state, message.entry, this.#entryExaminer.alarmOrder);
         if ("entry" in screened) return { ...message, entry: screened.entry };
-        requests.fail(message.serial, screened.errorDetail);
+        requests.fail(message.serial, screened.fault);
         return undefined;
       }
       default:
@@ -171,8 +171,8 @@ export class ActiveMigration implements MigrationWork {
   /** Served as a linearizable read, because etcd 3.4 exits on an `AuthStatus` entry. */
   async #authStatus(serial: number): Promise<void> {
     const { state, requests, headers } = this.#dependencies;
-    const errorDetail = await this.#catchUp();
-    if (errorDetail !== undefined) return requests.fail(serial, errorDetail);
+    const fault = await this.#catchUp();
+    if (fault !== undefined) return requests.fail(serial, fault);
     const status = { enabled: state.auth.isEnabled, authRevision: BigInt(state.auth.revision) };
     requests.respond(serial, [headers.current(), AuthStatusResponse.encode(status)]);
   }
@@ -208,12 +208,12 @@ export class ActiveMigration implements MigrationWork {
   }
 
   /** Waits until every entry that is committed now is applied. @returns the error if the ReadIndex fails. */
-  #catchUp(): Promise<ErrorDetail | undefined> {
+  #catchUp(): Promise<Fault | undefined> {
     const { readIndexQueue } = this.#dependencies;
     return new Promise((resolve) => {
-      const end = (errorDetail?: ErrorDetail): void => {
+      const end = (fault?: Fault): void => {
         limit.cancel();
-        resolve(errorDetail);
+        resolve(fault);
       };
       const read: WaitingRead = { serve: () => end(), reject: end };
       const limit = this.#ports.clock.after(this.#options.limits.requestTimeoutMs, () => {

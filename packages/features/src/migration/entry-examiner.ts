@@ -99,7 +99,7 @@ export class EntryExaminer {
       compatibility.behaviourOf(difference) === "older" &&
       !(checksPermissions && difference === etcdDifference.noSpacePermission);
     if (found.difference === etcdDifference.rootRevoke && usesOlderBehavior(found.difference))
-      return { rejection: found.errorDetail };
+      return { rejection: found.fault };
     // `waived` lists the checks that the older release does not make, and that apply must therefore skip.
     return { waived: findWaivedChecks(state, request, { ...alarmOrder, usesOlderBehavior }) };
   }

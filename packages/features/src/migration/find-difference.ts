@@ -8,7 +8,7 @@ import { type EtcdDifference, etcdDifference } from "@quorate/common/internal";
 import { keyRangeFromWire } from "@quorate/mvcc/internal";
 import { AlarmType, type InternalRaftRequest, type RequestOp, type TxnRequest } from "@quorate/proto";
 import {
-  type ErrorDetail,
+  type Fault,
   rejectionOf,
   checkDeletePermission,
   checkLeasePermission,
@@ -24,7 +24,7 @@ import {
 import type { AlarmOrder } from "./alarm-history.js";
 
 /** A difference that a request hits, and the error of the releases that reject the request. */
-export type FoundDifference = Readonly<{ difference: EtcdDifference; errorDetail: ErrorDetail }>;
+export type FoundDifference = Readonly<{ difference: EtcdDifference; fault: Fault }>;
 
 /** What decides a request's effect, besides the replicated state. */
 export type ApplyConditions = AlarmOrder &
@@ -37,7 +37,7 @@ export type ApplyConditions = AlarmOrder &
 
 type RequestContext = ApplyConditions & Readonly<{ state: MemberState; identity: Identity | undefined }>;
 
-const noSpace: ErrorDetail = { code: "server/no-space" };
+const noSpace: Fault = { code: "server/no-space" };
 
 /** Finds out whether etcd releases disagree about the effect of a request on the present state. */
 export function findDifference(
@@ -52,11 +52,11 @@ export function findDifference(
     state.alarms.isActive(AlarmType.CORRUPT) &&
     (put ?? deleteRange ?? txn ?? compaction ?? leaseGrant ?? leaseRevoke)
   ) {
-    const errorDetail: ErrorDetail = { code: "server/corrupt" };
+    const fault: Fault = { code: "server/corrupt" };
     // With both alarms their order decides, which a member that has restarted does not know.
     return hasNoSpaceAlarm(state)
-      ? differenceIfOlder(context, etcdDifference.clearedAlarm, errorDetail)
-      : afterClearedAlarm(context, errorDetail);
+      ? differenceIfOlder(context, etcdDifference.clearedAlarm, fault)
+      : afterClearedAlarm(context, fault);
   }
   if (txn !== undefined) return findTxnDifference(context, txn);
   if ((put ?? leaseGrant) !== undefined)
@@ -117,13 +117,12 @@ function findTxnDifference(context: RequestContext, txn: TxnRequest): FoundDiffe
     const difference = nested ?? afterClearedAlarm(context, noSpace);
     return difference && writes() ? difference : undefined;
   }
-  const errorDetail = state.auth.isEnabled ? checkTxnPermission(state, identity, txn) : undefined;
-  if (errorDetail !== undefined) {
+  const fault = state.auth.isEnabled ? checkTxnPermission(state, identity, txn) : undefined;
+  if (fault !== undefined) {
     // The permission for a lease depends on its keys, which may change before a proposal is applied.
     const checkedTxn = context.isProposal === true ? mapOperations(txn, withoutPutOptions) : txn;
     const unchecked = findUncheckedPermission(context, checkedTxn);
-    const difference =
-      uncheckedDuringAlarm(context, errorDetail) ?? (unchecked && { difference: unchecked, errorDetail });
+    const difference = uncheckedDuringAlarm(context, fault) ?? (unchecked && { difference: unchecked, fault });
     return difference && writes() ? difference : undefined;
   }
   if (!context.usesOlderBehavior(etcdDifference.txnRevision)) return undefined;
@@ -154,8 +153,8 @@ function findUncheckedPermission(context: RequestContext, txn: TxnRequest): Etcd
 
 function findRevokeDifference(context: RequestContext, lease: LeaseId): FoundDifference | undefined {
   const { state, identity } = context;
-  const errorDetail = checkLeasePermission(state, identity, lease);
-  if (errorDetail !== undefined) return uncheckedDuringAlarm(context, errorDetail);
+  const fault = checkLeasePermission(state, identity, lease);
+  if (fault !== undefined) return uncheckedDuringAlarm(context, fault);
   const isOld = state.auth.isEnabled && identity !== undefined && identity.revision < state.auth.revision;
   if (!isOld || !hasKeys(state, lease)) return undefined;
   if (hasNoSpaceAlarm(state) && context.usesOlderBehavior(etcdDifference.noSpacePermission)) return undefined;
@@ -177,46 +176,38 @@ function findAuthChangeDifference(context: RequestContext, request: InternalRaft
     request.authRoleDelete ??
     request.authRoleRevokePermission;
   if (change === undefined) return undefined;
-  const errorDetail = rejectionOf(auth.authorizeAdmin(context.identity));
-  if (errorDetail !== undefined) return uncheckedDuringAlarm(context, errorDetail);
+  const fault = rejectionOf(auth.authorizeAdmin(context.identity));
+  if (fault !== undefined) return uncheckedDuringAlarm(context, fault);
   if (grant?.perm === undefined || auth.role(grant.name) === undefined) return undefined;
   if (isGrantable(keyRangeFromWire(grant.perm.key, grant.perm.rangeEnd))) return undefined;
   return differenceIfOlder(context, etcdDifference.invalidGrant, { code: "auth/invalid-range" });
 }
 
 /** The first range among these operations that names a compacted or future revision. */
-export function findRangeRevisionError(
-  { mvcc }: MemberState,
-  operations: readonly RequestOp[],
-): ErrorDetail | undefined {
+export function findRangeRevisionError({ mvcc }: MemberState, operations: readonly RequestOp[]): Fault | undefined {
   for (const { request } of operations) {
-    const errorDetail = request?.kind === "requestRange" ? findRevisionError(mvcc, request.value) : undefined;
-    if (errorDetail !== undefined) return errorDetail;
+    const fault = request?.kind === "requestRange" ? findRevisionError(mvcc, request.value) : undefined;
+    if (fault !== undefined) return fault;
   }
   return undefined;
 }
 
 /** The difference if a request is denied during an alarm, in which the older releases check no permissions. */
-function uncheckedDuringAlarm(
-  context: RequestContext,
-  errorDetail: ErrorDetail | undefined,
-): FoundDifference | undefined {
-  return hasAlarm(context.state)
-    ? differenceIfOlder(context, etcdDifference.noSpacePermission, errorDetail)
-    : undefined;
+function uncheckedDuringAlarm(context: RequestContext, fault: Fault | undefined): FoundDifference | undefined {
+  return hasAlarm(context.state) ? differenceIfOlder(context, etcdDifference.noSpacePermission, fault) : undefined;
 }
 
 /** The difference if one of two alarms has been cleared, after which the older releases ignore the other too. */
-function afterClearedAlarm(context: RequestContext, errorDetail: ErrorDetail): FoundDifference | undefined {
-  return context.isAlarmHalfCleared ? differenceIfOlder(context, etcdDifference.clearedAlarm, errorDetail) : undefined;
+function afterClearedAlarm(context: RequestContext, fault: Fault): FoundDifference | undefined {
+  return context.isAlarmHalfCleared ? differenceIfOlder(context, etcdDifference.clearedAlarm, fault) : undefined;
 }
 
 function differenceIfOlder(
   context: RequestContext,
   difference: EtcdDifference,
-  errorDetail: ErrorDetail | undefined,
+  fault: Fault | undefined,
 ): FoundDifference | undefined {
-  return errorDetail !== undefined && context.usesOlderBehavior(difference) ? { difference, errorDetail } : undefined;
+  return fault !== undefined && context.usesOlderBehavior(difference) ? { difference, fault } : undefined;
 }
 
 const hasNoSpaceAlarm = ({ alarms }: MemberState): boolean => alarms.isActive(AlarmType.NOSPACE);

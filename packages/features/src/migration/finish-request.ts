@@ -1,7 +1,7 @@
 import type { Clock, MemberId, SpanContext, Timer } from "@quorate/common";
 import { MigrationFinishResponse } from "@quorate/proto";
 import type { MigrationMember } from "@quorate/proto/internal";
-import { encodeMigrationFinish, type ErrorDetail } from "@quorate/state-machine";
+import { encodeMigrationFinish, type Fault } from "@quorate/state-machine";
 import { type Comparison, emptyComparison } from "./latest-comparisons.js";
 import type { MigrationDependencies } from "./feature.js";
 import { findObstacle, findUnchecked } from "./migration-status.js";
@@ -9,7 +9,7 @@ import { findObstacle, findUnchecked } from "./migration-status.js";
 type Dependencies = Pick<MigrationDependencies, "state" | "requests" | "headers" | "requestIds" | "proposals"> &
   Readonly<{
     /** Waits until every entry that is committed now is applied. @returns the error if the ReadIndex fails. */
-    catchUp(): Promise<ErrorDetail | undefined>;
+    catchUp(): Promise<Fault | undefined>;
     describeMembers(comparison: Comparison): Promise<readonly MigrationMember[]>;
     /** Compares the hashes of all members' data. */
     compareAll(isCallerWaiting: () => boolean): Promise<Comparison>;
@@ -67,10 +67,10 @@ export class FinishRequests {
    * member applies no entries while it scans its store for a hash.
    * @returns the IDs of all members, or the error.
    */
-  async #check(isCallerWaiting: () => boolean): Promise<readonly MemberId[] | ErrorDetail> {
+  async #check(isCallerWaiting: () => boolean): Promise<readonly MemberId[] | Fault> {
     const { catchUp, describeMembers, compareAll } = this.#dependencies;
-    const errorDetail = await catchUp();
-    if (errorDetail !== undefined) return errorDetail;
+    const fault = await catchUp();
+    if (fault !== undefined) return fault;
     let members = await describeMembers(emptyComparison);
     let reason = findObstacle(members)?.reason;
     if (reason === undefined) {

@@ -10,7 +10,7 @@ import {
   type TxnRequest,
 } from "@quorate/proto";
 import {
-  type ErrorDetail,
+  type Fault,
   loggedDepthMax,
   type MemberRequest,
   type MemberState,
@@ -19,7 +19,7 @@ import {
 import type { AlarmOrder } from "./alarm-history.js";
 import { type ApplyConditions, findDifference, findRangeRevisionError } from "./find-difference.js";
 
-const unsupported = (reason: string): ErrorDetail => ({ code: "server/migrating", reason });
+const unsupported = (reason: string): Fault => ({ code: "server/migrating", reason });
 
 /**
  * While a cluster migrates from etcd, keeps a client's request out of the log if it would crash an etcd member, or if
@@ -31,15 +31,15 @@ export function screenEntry(
   state: MemberState,
   entry: Uint8Array,
   alarmOrder: AlarmOrder,
-): Readonly<{ entry: Uint8Array } | { errorDetail: ErrorDetail }> {
+): Readonly<{ entry: Uint8Array } | { fault: Fault }> {
   const { compatibility, auth } = state;
   const request = InternalRaftRequest.decode(entry, 0, entry.length, undefined, loggedDepthMax);
   const usesOlderBehavior: ApplyConditions["usesOlderBehavior"] = (difference) =>
     compatibility.mayHaveOlderBehaviour(difference);
-  const errorDetail =
-    findDifference(state, request, { ...alarmOrder, usesOlderBehavior, isProposal: true })?.errorDetail ??
+  const fault =
+    findDifference(state, request, { ...alarmOrder, usesOlderBehavior, isProposal: true })?.fault ??
     findUnsafe(state, request);
-  if (errorDetail !== undefined) return { errorDetail };
+  if (fault !== undefined) return { fault };
   const { header } = request;
   const isCurrent = header !== undefined && header.authRevision >= auth.revision;
   // An auth revision that is never outdated makes all releases apply the entry alike, even after an auth change.
@@ -49,11 +49,11 @@ export function screenEntry(
     : request;
   const encoded = InternalRaftRequest.encode(adjusted);
   const fatal = whyFatalToEtcd(encoded, compatibility.etcdMinor ?? 4);
-  return fatal === undefined ? { entry: encoded } : { errorDetail: unsupported(fatal) };
+  return fatal === undefined ? { entry: encoded } : { fault: unsupported(fatal) };
 }
 
 /** @returns the error with which a membership change must be rejected during a migration, if any. */
-export function screenMemberRequest(state: MemberState, request: MemberRequest): ErrorDetail | undefined {
+export function screenMemberRequest(state: MemberState, request: MemberRequest): Fault | undefined {
   const { membership, compatibility } = state;
   // Each etcd member judges a second learner by its own flag, which is not known here.
   if (request.kind === "add" && request.isLearner && membership.list().some(({ isLearner }) => isLearner)) {

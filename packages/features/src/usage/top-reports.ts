@@ -90,7 +90,7 @@ export class TopReports {
 }
 
 function badRequest(reason: string): RpcResult<never> {
-  return { errorDetail: { code: "server/bad-usage-request", reason } };
+  return { fault: { code: "server/bad-usage-request", reason } };
 }
 
 /** A share of the time in parts per million. It is capped, since work in other threads can exceed the whole time. */

@@ -6,7 +6,7 @@ import { PeerRequestKind } from "@quorate/core/peers";
 import { fromJson, toJson, WitnessClient } from "@quorate/core/witness";
 import { WitnessAddResponse, WitnessRemoveResponse } from "@quorate/proto";
 import { MemberCondition } from "@quorate/proto/internal";
-import { type ErrorDetail, findWitnessError, type WitnessAddress } from "@quorate/state-machine";
+import { type Fault, findWitnessError, type WitnessAddress } from "@quorate/state-machine";
 import { evaluateProbes, type ProbeResult, probe } from "./probe.js";
 import type { WitnessStatus } from "./status.js";
 
@@ -36,7 +36,7 @@ export type AttachKernel = KernelView<
   | "otherMembers"
 >;
 /** The membership change to propose, in which an undefined witness means a removal, or the reason for rejecting it. */
-type Plan = Readonly<{ witness: WitnessAddress | undefined } | { fault: ErrorDetail }>;
+type Plan = Readonly<{ witness: WitnessAddress | undefined } | { fault: Fault }>;
 
 const reject = (reason: string): Plan => ({ fault: { code: "server/witness-refused", reason } });
 
@@ -92,8 +92,8 @@ export class WitnessMembership {
       requests.waits?.end(serial);
       if (!isWanted) return;
       if ("fault" in plan) return requests.fail(serial, plan.fault);
-      const applied = async (outcome: Readonly<{ kind: "done" } | { errorDetail: ErrorDetail }>): Promise<void> => {
-        if ("errorDetail" in outcome) return requests.fail(serial, outcome.errorDetail);
+      const applied = async (outcome: Readonly<{ kind: "done" } | { fault: Fault }>): Promise<void> => {
+        if ("fault" in outcome) return requests.fail(serial, outcome.fault);
         requests.waits?.begin(serial, "core.wait-witness");
         const response = await respond();
         if (isWanted) requests.respond(serial, [headers.current(), response]);

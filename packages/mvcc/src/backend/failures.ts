@@ -105,7 +105,7 @@ export function isCorruptionError(error: unknown): boolean {
 }
 
 /** Describes a job's error for the callers that requested the job. */
-export function errorDetailOfFailure(path: string, error: unknown): MvccFault {
+export function faultOfFailure(path: string, error: unknown): MvccFault {
   const reason = messageOf(error);
   switch (failureKindOf(error)) {
     case "no-space":

@@ -2,7 +2,7 @@ import { withCode } from "@quorate/common/internal";
 import { SharedFile } from "../backend/file/file-calls.js";
 import { backupPath, fileBytes, readChunks } from "../backend/file/files.js";
 import { freeInSteps, reopenRemoved } from "../backend/file/free-in-steps.js";
-import { errorDetailOfFailure, isCorruptionError } from "../backend/failures.js";
+import { faultOfFailure, isCorruptionError } from "../backend/failures.js";
 import type { Runtime } from "../backend/threads/runtime.js";
 import { MvccError } from "../mvcc-error.js";
 import { inspectDatabase } from "../offline/inspect-database.js";
@@ -90,7 +90,7 @@ export class Backups {
         if (owner.fileUses.some(({ kind }) => kind === "rewrite")) await afterRunningJob();
         return await runtime.run("scrub", path, { signal, receive: options.onProgress });
       } catch (cause) {
-        throw signal.aborted ? cause : new MvccError(errorDetailOfFailure(path, cause), { cause });
+        throw signal.aborted ? cause : new MvccError(faultOfFailure(path, cause), { cause });
       } finally {
         owner.release(fileUse);
       }
@@ -160,7 +160,7 @@ export class Backups {
         const isKnown = signal.aborted || (cause instanceof MvccError && !isCorruptionError(cause));
         const error = isKnown
           ? cause
-          : new MvccError(errorDetailOfFailure(isCorruptionError(cause) ? path : to, cause), { cause });
+          : new MvccError(faultOfFailure(isCorruptionError(cause) ? path : to, cause), { cause });
         telemetry.fail(span, error as Error);
         throw error;
       }

@@ -2,7 +2,7 @@ import type { Logger, SpanContext } from "@quorate/common";
 import { formatGoBytes, type Span } from "@quorate/common/internal";
 import { type BackendJob, type BackendResult, inUseBytesOf, type RewriteState } from "../backend/jobs.js";
 import { MvccError } from "../mvcc-error.js";
-import { busyRetries, FileRewrite, lockedErrorDetail, type RewriteParts } from "./file-rewrite.js";
+import { busyRetries, FileRewrite, lockedFault, type RewriteParts } from "./file-rewrite.js";
 import { type BackgroundTask, Pause } from "./scheduler.js";
 import type { MvccTelemetry } from "./telemetry.js";
 
@@ -170,7 +170,7 @@ export class Defragmentation implements BackgroundTask {
     const nextJob = (): BackendJob | undefined =>
       !pause.isActive && this.#hasExclusiveAccess() ? { kind: "trim" } : undefined;
     for (let retries = 0; (yield nextJob).isComplete !== true; pause.begin(busyRetries.ms)) {
-      if (++retries > busyRetries.max) throw new MvccError(lockedErrorDetail(this.#parts.path));
+      if (++retries > busyRetries.max) throw new MvccError(lockedFault(this.#parts.path));
     }
     yield () => ({ kind: "trim" });
   }

@@ -19,7 +19,7 @@ const waitingMs = 250;
  */
 export const busyRetries = { ms: 50, max: 200 } as const;
 
-export function lockedErrorDetail(path: string): MvccFault {
+export function lockedFault(path: string): MvccFault {
   return { code: "mvcc/locked", path, reason: "another program keeps reading an older state of the database" };
 }
 
@@ -95,8 +95,7 @@ export class FileRewrite {
     this.#state = rewrite.kind;
     if (rewrite.kind === "complete") this.#outcome = rewrite;
     if (rewrite.kind !== "busy") return undefined;
-    if (++this.#retries > busyRetries.max)
-      this.#outcome = { kind: "failed", fault: lockedErrorDetail(this.#parts.path) };
+    if (++this.#retries > busyRetries.max) this.#outcome = { kind: "failed", fault: lockedFault(this.#parts.path) };
     else this.#pause.begin(busyRetries.ms);
     return undefined;
   }

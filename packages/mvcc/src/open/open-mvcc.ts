@@ -1,7 +1,7 @@
 import { basename, dirname, join } from "node:path";
 import { withDefaultPorts } from "@quorate/common";
 import { Backups } from "../jobs/backup.js";
-import { errorDetailOfFailure } from "../backend/failures.js";
+import { faultOfFailure } from "../backend/failures.js";
 import { BlockFile, blockFileBytesMax } from "../cache/block-file.js";
 import type { Backend } from "../backend/jobs.js";
 import { localRuntime, type Runtime, threadedRuntime } from "../backend/threads/runtime.js";
@@ -60,7 +60,7 @@ function openUnguarded(options: MvccOptions, given: Partial<MvccPorts>): MemberS
   const fatal = (cause: Error): void => {
     if (hasFailed) return;
     hasFailed = true;
-    const error = new MvccError(errorDetailOfFailure(path, cause), { cause });
+    const error = new MvccError(faultOfFailure(path, cause), { cause });
     current?.fail(error);
     ports.fatal(error);
   };

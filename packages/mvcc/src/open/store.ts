@@ -14,7 +14,7 @@ import { type PartitionEdits, Partitions } from "../backend/format/partitions.js
 import { BlockCache } from "../cache/block-cache.js";
 import type { BlockFile } from "../cache/block-file.js";
 import { BlockPrefetch } from "../jobs/block-prefetch.js";
-import { type FailurePolicy, errorDetailOfFailure } from "../backend/failures.js";
+import { type FailurePolicy, faultOfFailure } from "../backend/failures.js";
 import { DatabaseFile } from "../backend/file/database-file.js";
 import { isRemoval } from "../backend/file/file-identity.js";
 import type { FileGuard } from "../backend/file/file-guard.js";
@@ -273,7 +273,7 @@ export class Store
       owner,
       checkpointBytes: settings.checkpointBytes,
       checkFailed: (cause) =>
-        this.#reportIfCorrupt(new MvccError(errorDetailOfFailure(parts.path, cause), { cause }), "copy"),
+        this.#reportIfCorrupt(new MvccError(faultOfFailure(parts.path, cause), { cause }), "copy"),
     });
     const finished = state.finishedPlusOne === 0 ? undefined : ((state.finishedPlusOne - 1) as Revision);
     const lock = new HashLock();
@@ -888,7 +888,7 @@ export class Store
    */
   #onJobFailed(kind: BackendJob["kind"], policy: FailurePolicy, cause: Error): MvccError {
     const { path, ports } = this.#parts;
-    const error = new MvccError(errorDetailOfFailure(path, cause), { cause });
+    const error = new MvccError(faultOfFailure(path, cause), { cause });
     this.#reportIfCorrupt(error, kind);
     if (policy !== "again") return error;
     if (this.#failingJobs.size === 0) {

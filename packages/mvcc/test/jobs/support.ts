@@ -2,7 +2,7 @@ import { TracerProvider, InMemorySpanExporter, SimpleSpanProcessor } from "@open
 import type { LogFields, Logger, Meter, MetricDefinition } from "@quorate/common";
 import type { Pacing } from "@quorate/common/internal";
 import { vi } from "vitest";
-import { errorDetailOfFailure } from "../../src/backend/failures.js";
+import { faultOfFailure } from "../../src/backend/failures.js";
 import { FileGuard } from "../../src/backend/file/file-guard.js";
 import type { Backend, BackendJob, BackendResult, BackendSize } from "../../src/backend/jobs.js";
 import { HashLock } from "../../src/jobs/hash-lock.js";
@@ -69,7 +69,7 @@ export function buildJobs(initial: Partial<BackendSize> = {}, pacing?: Pick<Paci
   const running: Parameters<Backend["run"]>[] = [];
   const body = { run: (...call: Parameters<Backend["run"]>) => void running.push(call) } as Backend;
   const [urgent, fatal] = [vi.fn<() => Work | undefined>(), vi.fn<(error: Error) => void>()];
-  const failed = (_: unknown, __: unknown, cause: Error) => new MvccError(errorDetailOfFailure("/db", cause));
+  const failed = (_: unknown, __: unknown, cause: Error) => new MvccError(faultOfFailure("/db", cause));
   const scheduler = new Scheduler(body, { ...ports, pacing: pacing as Pacing }, urgent, {
     changed() {},
     failed,

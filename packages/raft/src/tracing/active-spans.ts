@@ -29,16 +29,16 @@ export class ActiveSpans {
   }
 
   /** Called after `RaftNode.step`. @param appended the number of entries that the input added to the log. */
-  stepped(input: RaftInput, errorDetail: RaftFault | undefined, appended: number): void {
+  stepped(input: RaftInput, fault: RaftFault | undefined, appended: number): void {
     this.#spans.input(input);
     const parent = trace.getActiveSpan()?.spanContext();
     if (parent === undefined || (parent.traceFlags & TraceFlags.SAMPLED) === 0) return;
     if (input.kind === "read-index") this.#spans.readRequested(input.context, [parent]);
-    else if (input.kind === "propose") this.#proposed(input.data, parent, errorDetail);
-    else if (input.kind === "propose-conf-change") this.#proposed(encodeConfChange(input.change), parent, errorDetail);
+    else if (input.kind === "propose") this.#proposed(input.data, parent, fault);
+    else if (input.kind === "propose-conf-change") this.#proposed(encodeConfChange(input.change), parent, fault);
     else if (input.kind === "propose-batch") {
       for (const [at, { data }] of input.proposals.entries())
-        this.#proposed(data, parent, at < appended ? undefined : errorDetail);
+        this.#proposed(data, parent, at < appended ? undefined : fault);
     }
   }
 
@@ -53,10 +53,10 @@ export class ActiveSpans {
     this.#spans.ready(ready);
   }
 
-  #proposed(data: Uint8Array, parent: SpanContext, errorDetail: RaftFault | undefined): void {
+  #proposed(data: Uint8Array, parent: SpanContext, fault: RaftFault | undefined): void {
     if (this.#pending.length >= pendingMax) return;
     this.#spans.proposed(data, parent);
-    if (errorDetail === undefined) this.#pending.push(data);
-    else this.#spans.dropped(data, errorDetail.code);
+    if (fault === undefined) this.#pending.push(data);
+    else this.#spans.dropped(data, fault.code);
   }
 }

@@ -119,9 +119,8 @@ export class RaftSpans<Key = string> {
     const last: Entry | undefined = ready.committed.at(-1);
     if (last !== undefined) this.#each((spans) => spans.committed(last.index, undefined));
     for (const { context, index } of ready.readStates) this.#reads.end(context, { "raft.index": index });
-    for (const errorDetail of ready.refused) {
-      if (errorDetail.code === "raft/read-dropped")
-        this.#reads.end(errorDetail.context, { "error.type": errorDetail.code });
+    for (const fault of ready.refused) {
+      if (fault.code === "raft/read-dropped") this.#reads.end(fault.context, { "error.type": fault.code });
     }
   }
 

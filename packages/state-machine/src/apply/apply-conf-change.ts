@@ -35,10 +35,10 @@ export function applyConfChange(
   const { membership, mvcc } = state;
   const changes = decodeMemberChanges(change, state.compatibility.etcdLearnersMax(learnersMax) + extraLearners);
   for (const one of changes) {
-    const errorDetail = rejection ?? findMemberChangeError(membership, one);
-    if (errorDetail === undefined) continue;
+    const fault = rejection ?? findMemberChangeError(membership, one);
+    if (fault === undefined) continue;
     mvcc.markApplied({ index: context.index, term: context.term });
-    return reject(errorDetail);
+    return reject(fault);
   }
   raft.step({ kind: "conf-change-applied", change });
   const txn = mvcc.begin({ index: context.index, term: context.term });

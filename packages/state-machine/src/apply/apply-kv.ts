@@ -29,10 +29,10 @@ const inlineValueBytesMax = 16_384;
 /** Puts one key. */
 export function applyPut(state: MemberState, request: PutRequest, context: ApplyContext): KvOutcome {
   const txn = beginTransaction(state, context);
-  const errorDetail = findPutError(state, txn, request);
-  if (errorDetail !== undefined) {
+  const fault = findPutError(state, txn, request);
+  if (fault !== undefined) {
     txn.abort();
-    return reject(errorDetail);
+    return reject(fault);
   }
   let previous: Uint8Array | "corrupt" | undefined;
   try {
@@ -114,8 +114,8 @@ export function* applyTxn(state: MemberState, request: TxnRequest, context: Appl
   let response: DeferredResponse | undefined;
   try {
     const plan = yield* planTxn(request, snapshot);
-    const errorDetail = findPlanError(state, snapshot, plan);
-    if (errorDetail !== undefined) return reject(errorDetail);
+    const fault = findPlanError(state, snapshot, plan);
+    if (fault !== undefined) return reject(fault);
     const { committed, counts } = yield* write(state, writesOf(plan), context);
     countTxn(state.operations, plan, "write");
     // No response is built if no client waits for it, as during the replay of the log after a restart.

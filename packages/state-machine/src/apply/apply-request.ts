@@ -66,21 +66,19 @@ export function applyRequest(
     case EntryField.put: {
       if (!hasSpace) return reject({ code: "server/no-space" });
       const request = PutRequest.decode(data, start, end);
-      const errorDetail = checksPermissions ? checkPermission(state, context, checkPutPermission, request) : undefined;
-      return errorDetail === undefined ? applyPut(state, request, context) : reject(errorDetail);
+      const fault = checksPermissions ? checkPermission(state, context, checkPutPermission, request) : undefined;
+      return fault === undefined ? applyPut(state, request, context) : reject(fault);
     }
     case EntryField.deleteRange: {
       const request = DeleteRangeRequest.decode(data, start, end);
-      const errorDetail = checksPermissions
-        ? checkPermission(state, context, checkDeletePermission, request)
-        : undefined;
-      return errorDetail === undefined ? applyDeleteRange(state, request, context) : reject(errorDetail);
+      const fault = checksPermissions ? checkPermission(state, context, checkDeletePermission, request) : undefined;
+      return fault === undefined ? applyDeleteRange(state, request, context) : reject(fault);
     }
     case EntryField.txn: {
       const request = TxnRequest.decode(data, start, end, undefined, loggedDepthMax);
       if (!hasSpace && txnCost(request) > 0) return reject({ code: "server/no-space" });
-      const errorDetail = checksPermissions ? checkPermission(state, context, checkTxnPermission, request) : undefined;
-      return errorDetail === undefined ? applyTxn(state, request, context) : reject(errorDetail);
+      const fault = checksPermissions ? checkPermission(state, context, checkTxnPermission, request) : undefined;
+      return fault === undefined ? applyTxn(state, request, context) : reject(fault);
     }
     case EntryField.compaction:
       return applyCompaction(state, CompactionRequest.decode(data, start, end), context);
@@ -89,10 +87,10 @@ export function applyRequest(
       return applyLeaseGrant(state, LeaseGrantRequest.decode(data, start, end), context);
     case EntryField.leaseRevoke: {
       const request = LeaseRevokeRequest.decode(data, start, end);
-      const errorDetail = checksPermissions
+      const fault = checksPermissions
         ? checkPermission(state, context, checkLeasePermission, request.ID as LeaseId)
         : undefined;
-      return errorDetail === undefined ? applyLeaseRevoke(state, request, context) : reject(errorDetail);
+      return fault === undefined ? applyLeaseRevoke(state, request, context) : reject(fault);
     }
     case EntryField.leaseWork:
       return applyLeaseWork(state, LeaseWork.decode(data, start, end), context);

@@ -1,7 +1,7 @@
 import type { Revision } from "@quorate/common";
 import type { Snapshot } from "@quorate/mvcc";
 import type { PutRequest, RangeRequest } from "@quorate/proto";
-import type { ErrorDetail } from "../public-errors.js";
+import type { Fault } from "../public-errors.js";
 import type { MemberState } from "../state/replicated-state.js";
 import { clampedRevision, requestedLease } from "../wire/from-wire.js";
 import type { TxnPlan } from "./txn-plan.js";
@@ -13,18 +13,14 @@ type Revisions = Pick<MemberState["mvcc"], "revision" | "compactedRevision">;
  * Validates the operations of the chosen branches in order, before anything is written.
  * @returns the first error.
  */
-export function findPlanError(
-  state: Pick<MemberState, "lessor">,
-  txn: Snapshot,
-  plan: TxnPlan,
-): ErrorDetail | undefined {
+export function findPlanError(state: Pick<MemberState, "lessor">, txn: Snapshot, plan: TxnPlan): Fault | undefined {
   for (const { operation, nested } of plan.steps) {
     const request = operation.request;
-    let errorDetail: ErrorDetail | undefined;
-    if (request?.kind === "requestRange") errorDetail = findRevisionError(txn, request.value);
-    else if (request?.kind === "requestPut") errorDetail = findPutError(state, txn, request.value);
-    else if (nested !== undefined) errorDetail = findPlanError(state, txn, nested);
-    if (errorDetail !== undefined) return errorDetail;
+    let fault: Fault | undefined;
+    if (request?.kind === "requestRange") fault = findRevisionError(txn, request.value);
+    else if (request?.kind === "requestPut") fault = findPutError(state, txn, request.value);
+    else if (nested !== undefined) fault = findPlanError(state, txn, nested);
+    if (fault !== undefined) return fault;
   }
   return undefined;
 }
@@ -34,7 +30,7 @@ export function findPutError(
   state: Pick<MemberState, "lessor">,
   txn: Pick<Snapshot, "getMeta">,
   request: PutRequest,
-): ErrorDetail | undefined {
+): Fault | undefined {
   const lease = requestedLease(request.lease);
   if (lease !== undefined && !state.lessor.has(lease)) return { code: "lease/not-found", id: lease };
   if ((request.ignoreValue || request.ignoreLease) && txn.getMeta(request.key) === undefined) {
@@ -47,7 +43,7 @@ export function findPutError(
 const neverCompacted = -1 as Revision;
 
 /** Rejects a future or compacted revision. As in etcd, a negative revision is compared with the compacted one too. */
-export function findRevisionError(store: Revisions, request: Pick<RangeRequest, "revision">): ErrorDetail | undefined {
+export function findRevisionError(store: Revisions, request: Pick<RangeRequest, "revision">): Fault | undefined {
   if (request.revision === 0n) return undefined;
   const requested = clampedRevision(request.revision);
   if (requested > store.revision) return { code: "mvcc/future-revision", requested, current: store.revision };

@@ -2,7 +2,7 @@ import type { Decision, Identity } from "@quorate/auth";
 import type { LeaseId } from "@quorate/common";
 import { keyRangeFromWire } from "@quorate/mvcc/internal";
 import type { DeleteRangeRequest, PutRequest, RequestOp, TxnRequest } from "@quorate/proto";
-import type { ErrorDetail } from "../public-errors.js";
+import type { Fault } from "../public-errors.js";
 import type { MemberState } from "../state/replicated-state.js";
 import { requestedLease } from "../wire/from-wire.js";
 
@@ -17,7 +17,7 @@ export function checkPutPermission(
   state: PermissionState,
   identity: Identity | undefined,
   request: PutRequest,
-): ErrorDetail | undefined {
+): Fault | undefined {
   const range = { kind: "key", key: request.key } as const;
   const lease = requestedLease(request.lease);
   return (
@@ -31,7 +31,7 @@ export function checkDeletePermission(
   { auth }: Pick<PermissionState, "auth">,
   identity: Identity | undefined,
   request: DeleteRangeRequest,
-): ErrorDetail | undefined {
+): Fault | undefined {
   const range = keyRangeFromWire(request.key, request.rangeEnd);
   return (
     rejectionOf(auth.authorize(identity, "write", range)) ??
@@ -47,15 +47,15 @@ export function checkTxnPermission(
   state: PermissionState,
   identity: Identity | undefined,
   request: TxnRequest,
-): ErrorDetail | undefined {
+): Fault | undefined {
   for (const { key, rangeEnd } of request.compare) {
-    const errorDetail = rejectionOf(state.auth.authorize(identity, "read", keyRangeFromWire(key, rangeEnd)));
-    if (errorDetail !== undefined) return errorDetail;
+    const fault = rejectionOf(state.auth.authorize(identity, "read", keyRangeFromWire(key, rangeEnd)));
+    if (fault !== undefined) return fault;
   }
   for (const branch of [request.success, request.failure]) {
     for (const operation of branch) {
-      const errorDetail = checkOperationPermission(state, identity, operation);
-      if (errorDetail !== undefined) return errorDetail;
+      const fault = checkOperationPermission(state, identity, operation);
+      if (fault !== undefined) return fault;
     }
   }
   return undefined;
@@ -65,7 +65,7 @@ function checkOperationPermission(
   state: PermissionState,
   identity: Identity | undefined,
   { request }: RequestOp,
-): ErrorDetail | undefined {
+): Fault | undefined {
   switch (request?.kind) {
     case "requestRange": {
       const range = keyRangeFromWire(request.value.key, request.value.rangeEnd);
@@ -87,7 +87,7 @@ export function checkLeasePermission(
   state: PermissionState,
   identity: Identity | undefined,
   lease: LeaseId,
-): ErrorDetail | undefined {
+): Fault | undefined {
   if (state.auth.authorizeAdmin(identity).kind === "allowed") return undefined;
   return checkLeaseKeysPermission(state, identity, "write", lease);
 }
@@ -98,13 +98,13 @@ export function checkLeaseKeysPermission(
   identity: Identity | undefined,
   access: "read" | "write",
   lease: LeaseId,
-): ErrorDetail | undefined {
+): Fault | undefined {
   if (!lessor.has(lease)) return undefined;
   for (let from: Uint8Array | undefined = new Uint8Array(0); from !== undefined;) {
     const [key] = mvcc.leasedKeys(lease, from);
     if (key === undefined) return undefined;
-    const errorDetail = checkKeysPermission(auth, identity, access, [key]);
-    if (errorDetail !== undefined) return errorDetail;
+    const fault = checkKeysPermission(auth, identity, access, [key]);
+    if (fault !== undefined) return fault;
     from = auth.firstDeniedKey(identity, access, key);
   }
   return undefined;
@@ -116,14 +116,14 @@ export function checkKeysPermission(
   identity: Identity | undefined,
   access: "read" | "write",
   keys: Iterable<Uint8Array>,
-): ErrorDetail | undefined {
+): Fault | undefined {
   for (const key of keys) {
-    const errorDetail = rejectionOf(auth.authorize(identity, access, { kind: "key", key }));
-    if (errorDetail !== undefined) return errorDetail;
+    const fault = rejectionOf(auth.authorize(identity, access, { kind: "key", key }));
+    if (fault !== undefined) return fault;
   }
   return undefined;
 }
 
-export function rejectionOf(decision: Decision): ErrorDetail | undefined {
+export function rejectionOf(decision: Decision): Fault | undefined {
   return decision.kind === "allowed" ? undefined : decision.fault;
 }

@@ -1,7 +1,7 @@
 import type { Revision } from "@quorate/common";
 import type { DeleteRangeRequest, PutRequest, RangeRequest, RequestOp, TxnRequest } from "@quorate/proto";
 import { requestedRevision } from "../wire/from-wire.js";
-import type { ServerErrorDetail } from "../server-error-detail.js";
+import type { ServerFault } from "../server-fault.js";
 import { findOverlap } from "./txn-overlap.js";
 
 const lastSortOrder = 2;
@@ -20,7 +20,7 @@ export function txnMessagesMax(operationsMax: number): number {
  * Validates a range request, in etcd's order.
  * @returns the first error, or undefined.
  */
-export function checkRange(request: RangeRequest): ServerErrorDetail | undefined {
+export function checkRange(request: RangeRequest): ServerFault | undefined {
   if (request.key.length === 0) return { code: "server/empty-key" };
   const hasKnownSort =
     request.sortOrder >= 0 &&
@@ -31,9 +31,9 @@ export function checkRange(request: RangeRequest): ServerErrorDetail | undefined
 }
 
 /** Validates a streamed range, which supports neither custom sort orders nor revision filters. */
-export function checkRangeStream(request: RangeRequest): ServerErrorDetail | undefined {
-  const errorDetail = checkRange(request);
-  if (errorDetail !== undefined) return errorDetail;
+export function checkRangeStream(request: RangeRequest): ServerFault | undefined {
+  const fault = checkRange(request);
+  if (fault !== undefined) return fault;
   const isDefaultOrder = request.sortOrder === 0 || (request.sortOrder === 1 && request.sortTarget === 0);
   if (!isDefaultOrder) return { code: "server/range-stream-sort" };
   const isFiltered =
@@ -45,37 +45,37 @@ export function checkRangeStream(request: RangeRequest): ServerErrorDetail | und
 }
 
 /** Validates a put request, in etcd's order. */
-export function checkPut(request: PutRequest): ServerErrorDetail | undefined {
+export function checkPut(request: PutRequest): ServerFault | undefined {
   if (request.key.length === 0) return { code: "server/empty-key" };
   if (request.ignoreValue && request.value.length !== 0) return { code: "server/value-provided" };
   if (request.ignoreLease && request.lease !== 0n) return { code: "server/lease-provided" };
   return undefined;
 }
 
-export function checkDeleteRange(request: DeleteRangeRequest): ServerErrorDetail | undefined {
+export function checkDeleteRange(request: DeleteRangeRequest): ServerFault | undefined {
   return request.key.length === 0 ? { code: "server/empty-key" } : undefined;
 }
 
 /** Validates a transaction at every depth, and then checks each branch for overlapping writes. */
-export function checkTxn(request: TxnRequest, operationsMax: number): ServerErrorDetail | undefined {
+export function checkTxn(request: TxnRequest, operationsMax: number): ServerFault | undefined {
   return checkTxnArguments(request, operationsMax) ?? findOverlap(request.success) ?? findOverlap(request.failure);
 }
 
 /** @param budget what the enclosing transactions have left of `--max-txn-ops`. */
-function checkTxnArguments(request: TxnRequest, budget: number): ServerErrorDetail | undefined {
+function checkTxnArguments(request: TxnRequest, budget: number): ServerFault | undefined {
   const operations = Math.max(request.compare.length, request.success.length, request.failure.length);
   if (operations > budget) return { code: "server/too-many-operations" };
   for (const compare of request.compare) if (compare.key.length === 0) return { code: "server/empty-key" };
   for (const branch of [request.success, request.failure]) {
     for (const operation of branch) {
-      const errorDetail = checkOperation(operation, budget - operations);
-      if (errorDetail !== undefined) return errorDetail;
+      const fault = checkOperation(operation, budget - operations);
+      if (fault !== undefined) return fault;
     }
   }
   return undefined;
 }
 
-function checkOperation(operation: RequestOp, budget: number): ServerErrorDetail | undefined {
+function checkOperation(operation: RequestOp, budget: number): ServerFault | undefined {
   const request = operation.request;
   switch (request?.kind) {
     case "requestRange":

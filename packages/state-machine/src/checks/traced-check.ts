@@ -1,5 +1,5 @@
 import type { Identity } from "@quorate/auth";
-import type { ErrorDetail } from "../public-errors.js";
+import type { Fault } from "../public-errors.js";
 import type { ApplyContext, MemberState } from "../state/replicated-state.js";
 
 /**
@@ -10,9 +10,9 @@ import type { ApplyContext, MemberState } from "../state/replicated-state.js";
 export function checkPermission<State extends Pick<MemberState, "authSpans">, Subject>(
   state: State,
   { identity, trace }: Pick<ApplyContext, "identity" | "trace">,
-  check: (state: State, identity: Identity | undefined, subject: Subject) => ErrorDetail | undefined,
+  check: (state: State, identity: Identity | undefined, subject: Subject) => Fault | undefined,
   subject: Subject,
-): ErrorDetail | undefined {
+): Fault | undefined {
   if (trace === undefined || state.authSpans === undefined) return check(state, identity, subject);
   return state.authSpans.permission(trace, check.bind(undefined, state, identity, subject));
 }

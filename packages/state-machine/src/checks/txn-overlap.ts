@@ -1,5 +1,5 @@
 import type { DeleteRangeRequest, RequestOp } from "@quorate/proto";
-import type { ServerErrorDetail } from "../server-error-detail.js";
+import type { ServerFault } from "../server-fault.js";
 
 /**
  * Keys from `start` up to, not including, `end`, as latin1 text, which is ordered as the bytes are.
@@ -17,7 +17,7 @@ type WriteSet = { puts: Set<string>; deletions: readonly Span[] };
  * spans by binary search.
  * @returns the error "server/duplicate-key", or undefined.
  */
-export function findOverlap(operations: readonly RequestOp[]): ServerErrorDetail | undefined {
+export function findOverlap(operations: readonly RequestOp[]): ServerFault | undefined {
   return writeSetOf(operations) === undefined ? { code: "server/duplicate-key" } : undefined;
 }
 

@@ -2,7 +2,7 @@ import type { MemberId } from "@quorate/common";
 import { type MemberRecord, memberToJson } from "@quorate/datadir";
 import { memberFromJson } from "@quorate/datadir/internal";
 import type { ConfChange } from "@quorate/raft";
-import type { ErrorDetail } from "../public-errors.js";
+import type { Fault } from "../public-errors.js";
 import type { Membership, WitnessAddress } from "./membership.js";
 
 /** A client's request to change the membership. Its URLs are validated, and sorted as etcd sorts them. */
@@ -107,7 +107,7 @@ function asJson(record: MemberRecord): object {
  * @returns the error, or undefined if the change is valid.
  * @see etcd 3.7.1, RaftCluster.ValidateConfigurationChange.
  */
-export function findMemberChangeError(membership: Membership, change: MemberChange): ErrorDetail | undefined {
+export function findMemberChangeError(membership: Membership, change: MemberChange): Fault | undefined {
   if (change.kind === "witness") return change.witness === undefined ? undefined : findWitnessError(membership);
   const id = "record" in change ? change.record.id : change.id;
   if (membership.isRemoved(id)) return { code: "server/member-removed" };
@@ -130,7 +130,7 @@ function findAddError(
   membership: Membership,
   { record, learnersMax }: Extract<MemberChange, { kind: "add" }>,
   known: MemberRecord | undefined,
-): ErrorDetail | undefined {
+): Fault | undefined {
   if (known !== undefined) return { code: "server/member-exists" };
   if (isUrlTaken(membership, record)) return { code: "server/peer-url-exists" };
   if (!record.isLearner) return undefined;
@@ -139,7 +139,7 @@ function findAddError(
 }
 
 /** Why no witness can be added. */
-export function findWitnessError(membership: Membership): ErrorDetail | undefined {
+export function findWitnessError(membership: Membership): Fault | undefined {
   const code = "server/witness-refused";
   if (membership.witness !== undefined)
     return { code, reason: `the cluster has the witness ${membership.witness.url}; remove that first` };

@@ -4,7 +4,7 @@ import type { MemberRecord } from "@quorate/datadir";
 import type { LeaseSpans, Lessor } from "@quorate/lease";
 import type { Committed, LargeCommit, ReadMemory, WriteOptions } from "@quorate/mvcc";
 import type { MemberStore } from "@quorate/mvcc/internal";
-import type { ErrorDetail } from "../public-errors.js";
+import type { Fault } from "../public-errors.js";
 import { HeaderWriter } from "../wire/message-builder.js";
 import type { DeferredResponse } from "../wire/response-writer.js";
 import { AlarmTable } from "./alarm-table.js";
@@ -44,7 +44,7 @@ export type WaivedChecks = Readonly<{ alarms: boolean; permissions: boolean; gra
  * as the older etcd members.
  */
 export type EtcdApplyOverrides = Readonly<{
-  rejection?: ErrorDetail;
+  rejection?: Fault;
   waived?: WaivedChecks;
   /** Raises the learner limit for this entry. */
   extraLearners?: number;
@@ -97,7 +97,7 @@ export type Outcome<ApplyResponse = Uint8Array> =
       /** The TTL of the lease, if the entry granted one. */
       ttlSeconds?: number;
     }
-  | { kind: "refused"; errorDetail: ErrorDetail };
+  | { kind: "refused"; fault: Fault };
 
 /**
  * A response of unknown size is read afterwards, from the revision before the entry, so that neither
@@ -105,7 +105,7 @@ export type Outcome<ApplyResponse = Uint8Array> =
  */
 export type KvOutcome = Outcome<Uint8Array | DeferredResponse>;
 
-export const reject = (errorDetail: ErrorDetail): Outcome => ({ kind: "refused", errorDetail });
+export const reject = (fault: Fault): Outcome => ({ kind: "refused", fault });
 
 /** The encoded `ResponseHeader`, as field 1 of a response. */
 export function headerAt(state: MemberState, revision: Revision, term: Term): Uint8Array {

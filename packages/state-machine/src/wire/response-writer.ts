@@ -3,7 +3,7 @@
 import { assert, free, giveAway, type SpanContext, type Steps, type Wait } from "@quorate/common";
 import { varintLength } from "@quorate/common/internal";
 import type { RangePiece, Snapshot } from "@quorate/mvcc";
-import type { ErrorDetail } from "../public-errors.js";
+import type { Fault } from "../public-errors.js";
 import { MessageBuilder } from "./message-builder.js";
 
 /** A response that is produced later from a snapshot of the store. Its sender must close the snapshot. */
@@ -14,7 +14,7 @@ export type DeferredResponse = Readonly<{
   /** Frees the state that the next `write` can recompute. Must not be called during a `write`. */
   release?(): void;
   /** Writes the whole response, identically on each call. An error is returned before anything is written. */
-  write(out: ResponseWriter): Steps<ErrorDetail | undefined>;
+  write(out: ResponseWriter): Steps<Fault | undefined>;
   /** For a transaction: traces the ranges of the next `write` as children of `parent`. */
   traceNext?(parent: SpanContext): void;
 }>;

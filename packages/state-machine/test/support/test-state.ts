@@ -95,7 +95,7 @@ export class TestState {
   }
 }
 
-const codeOf = (outcome: KvOutcome): string => (outcome.kind === "done" ? "done" : outcome.errorDetail.code);
+const codeOf = (outcome: KvOutcome): string => (outcome.kind === "done" ? "done" : outcome.fault.code);
 
 /** Enables authentication. The user ann may write the key "a", but not read it. */
 export const authSetup: readonly Request[] = [

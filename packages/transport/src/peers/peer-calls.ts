@@ -33,10 +33,10 @@ export async function callPeer(
 ): Promise<Uint8Array> {
   const outcome = await client.call({ ...request, signal: undefined });
   if (outcome.kind === "answer") return outcome.message;
-  throw new PeerError(errorDetailOf(member, outcome.failure));
+  throw new PeerError(faultOf(member, outcome.failure));
 }
 
-function errorDetailOf(member: MemberId, { status, message }: CallFailure): PeerFault {
+function faultOf(member: MemberId, { status, message }: CallFailure): PeerFault {
   // ABORTED means that the peer's handler rejected the request. All other codes are transport failures.
   if (status === Code.Aborted) return { code: "peer/refused", member, reason: message };
   if (status === Code.DeadlineExceeded) return { code: "peer/timeout", member };

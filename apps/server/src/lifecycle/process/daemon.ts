@@ -218,11 +218,11 @@ function openLogger(
     return createLogger(log, { clock: processContext.clock, journal: processContext.journal, isDeferred });
   } catch (error) {
     if (!(error instanceof LogOutputError)) throw error;
-    const { fault: errorDetail } = error;
+    const { fault } = error;
     const reason =
-      errorDetail.code === "telemetry/log-sink"
-        ? `open sink ${JSON.stringify(errorDetail.path)}: open ${errorDetail.path}: ${reasonOf(error.cause)}`
-        : `can't find journal (${error.cause === undefined ? errorDetail.reason : reasonOf(error.cause)})`;
+      fault.code === "telemetry/log-sink"
+        ? `open sink ${JSON.stringify(fault.path)}: open ${fault.path}: ${reasonOf(error.cause)}`
+        : `can't find journal (${error.cause === undefined ? fault.reason : reasonOf(error.cause)})`;
     const logger = createLogger({ level: "info", format: "json", outputs: ["default"] }, processContext);
     logger.warn("failed to verify flags", { error: reason });
     processContext.onFailure?.([{ level: "warn", message: "failed to verify flags", fields: { error: reason } }]);

@@ -65,11 +65,11 @@ export function explainConversion(error: DatadirError, config: Config): Explaine
 const unchangedAdvice = "etcd's files are unchanged, so etcd can be started on them again.";
 const replaceAdvice = (config: Config): string => `${unchangedAdvice} If that fails, ${replaceMemberAdvice(config)}.`;
 
-function explain(errorDetail: DatadirFault, config: Config): { cause: string; advice: string } | undefined {
-  switch (errorDetail.code) {
+function explain(fault: DatadirFault, config: Config): { cause: string; advice: string } | undefined {
+  switch (fault.code) {
     case "datadir/in-use":
     case "datadir/changed": {
-      const process = "process" in errorDetail && errorDetail.process > 0 ? ` (process ${errorDetail.process})` : "";
+      const process = "process" in fault && fault.process > 0 ? ` (process ${fault.process})` : "";
       return { cause: `etcd is still running on it${process}`, advice: "Stop etcd, then start this member again." };
     }
     case "datadir/busy":
@@ -79,44 +79,42 @@ function explain(errorDetail: DatadirFault, config: Config): { cause: string; ad
       };
     case "datadir/no-space":
       return {
-        cause: `not enough free space in ${errorDetail.path}: ${formatGoBytes(errorDetail.neededBytes)} needed, ${formatGoBytes(errorDetail.freeBytes)} free`,
+        cause: `not enough free space in ${fault.path}: ${formatGoBytes(fault.neededBytes)} needed, ${formatGoBytes(fault.freeBytes)} free`,
         advice: `Free some space, or compact and defragment etcd. ${unchangedAdvice}`,
       };
     case "datadir/over-quota":
       return {
-        cause: `the converted database would take ${formatGoBytes(errorDetail.bytes)} of the quota of ${formatGoBytes(errorDetail.quotaBytes)}, and a full member stops all writes`,
-        advice: `Start this member with a --quota-backend-bytes of at least ${quotaForConverted(errorDetail.bytes)}, or compact etcd. ${unchangedAdvice}`,
+        cause: `the converted database would take ${formatGoBytes(fault.bytes)} of the quota of ${formatGoBytes(fault.quotaBytes)}, and a full member stops all writes`,
+        advice: `Start this member with a --quota-backend-bytes of at least ${quotaForConverted(fault.bytes)}, or compact etcd. ${unchangedAdvice}`,
       };
     case "datadir/v2-keys":
       return {
-        cause: `it holds ${errorDetail.count} key(s) of the v2 API (${errorDetail.examples.join(", ")}), which Quorate does not serve`,
+        cause: `it holds ${fault.count} key(s) of the v2 API (${fault.examples.join(", ")}), which Quorate does not serve`,
         advice: `Copy the keys to the v3 API and delete them. ${unchangedAdvice}`,
       };
     case "datadir/exists":
       return {
-        cause: `${errorDetail.path} is left from an earlier conversion`,
+        cause: `${fault.path} is left from an earlier conversion`,
         advice: `Move it away. ${unchangedAdvice}`,
       };
     case "datadir/newer":
       return {
-        cause: `its storage version ${errorDetail.version} is newer than this release supports`,
+        cause: `its storage version ${fault.version} is newer than this release supports`,
         advice: unchangedAdvice,
       };
     case "datadir/io":
       return {
-        cause: `${errorDetail.path}: ${errorDetail.reason}`,
-        advice: pathErrorAdvice(errorDetail.path, errorDetail.reason),
+        cause: `${fault.path}: ${fault.reason}`,
+        advice: pathErrorAdvice(fault.path, fault.reason),
       };
     case "datadir/missing":
       return {
-        cause: `${errorDetail.path} is missing`,
+        cause: `${fault.path} is missing`,
         advice: `Check --data-dir and --wal-dir. ${replaceAdvice(config)}`,
       };
     case "datadir/untranslatable":
-      return { cause: errorDetail.reason, advice: unchangedAdvice };
+      return { cause: fault.reason, advice: unchangedAdvice };
     default:
-      return "reason" in errorDetail
-        ? { cause: `${errorDetail.path}: ${errorDetail.reason}`, advice: replaceAdvice(config) }
-        : undefined;
+      return "reason" in fault ? { cause: `${fault.path}: ${fault.reason}`, advice: replaceAdvice(config) } : undefined;
   }
 }

@@ -1,17 +1,17 @@
 import { dirname, join } from "node:path";
 import { CodedError } from "@quorate/common";
 import {
-  describeErrorDetail,
+  describeFault,
   formatGoBytes,
   messageOf,
   quotaForConverted,
-  type TlsFileErrorDetail,
+  type TlsFileFault,
 } from "@quorate/common/internal";
 import type { Directories } from "@quorate/datadir";
 import { directoriesOf } from "@quorate/datadir/internal";
 import type { MvccFault } from "@quorate/mvcc";
 import type { RaftFault } from "@quorate/raft";
-import type { MigrationErrorDetail } from "@quorate/state-machine";
+import type { MigrationFault } from "@quorate/state-machine";
 import type { WalFault } from "@quorate/wal";
 import {
   type AdvisedMember,
@@ -23,12 +23,11 @@ import {
   replaceOrSalvageAdvice,
 } from "../../failure/advice.js";
 import { codeOf } from "../../failure/system-error.js";
-import type { RecoverErrorDetail } from "../../member/recover-error.js";
+import type { RecoverFault } from "../../member/recover-error.js";
 import { hasLog } from "./prepare-start.js";
 
 /** The details of every coded error that can end a start or a running member. */
-export type FatalErrorDetail =
-  WalFault | MvccFault | RecoverErrorDetail | MigrationErrorDetail | RaftFault | TlsFileErrorDetail;
+export type FatalFault = WalFault | MvccFault | RecoverFault | MigrationFault | RaftFault | TlsFileFault;
 
 /** The fields of the last log line: the error's code and fields followed by its cause in words, and the next step. */
 export type Explanation = Readonly<{ error: string; advice: string }>;
@@ -36,7 +35,7 @@ export type Explanation = Readonly<{ error: string; advice: string }>;
 type MemberPaths = Directories & Readonly<{ config: AdvisedMember }>;
 /** `cause` is absent when the error's message is a sentence already. */
 type CauseAndAdvice = Readonly<{ cause?: string; advice: string }>;
-type Explain<Code> = (errorDetail: Extract<FatalErrorDetail, { code: Code }>, paths: MemberPaths) => CauseAndAdvice;
+type Explain<Code> = (fault: Extract<FatalFault, { code: Code }>, paths: MemberPaths) => CauseAndAdvice;
 
 /** Says in words why a member cannot start or go on, and what its operator can do. */
 export function explainFailure(error: unknown, config: AdvisedMember): Explanation {
@@ -44,14 +43,14 @@ export function explainFailure(error: unknown, config: AdvisedMember): Explanati
   const { cause, advice } = causeAndAdviceOf(error, paths);
   if (cause === undefined) return { error: messageOf(error), advice };
   // The sentence of a coded error would say the same as the cause.
-  const facts = error instanceof CodedError ? describeErrorDetail(error.fault) : messageOf(error);
+  const facts = error instanceof CodedError ? describeFault(error.fault) : messageOf(error);
   return { error: `${facts}: ${cause}`, advice };
 }
 
 function causeAndAdviceOf(error: unknown, paths: MemberPaths): CauseAndAdvice {
   if (error instanceof CodedError && Object.hasOwn(explanations, error.fault.code)) {
-    const errorDetail = error.fault as FatalErrorDetail;
-    return (explanations[errorDetail.code] as Explain<FatalErrorDetail["code"]>)(errorDetail, paths);
+    const fault = error.fault as FatalFault;
+    return (explanations[fault.code] as Explain<FatalFault["code"]>)(fault, paths);
   }
   if (error instanceof Error && "syscall" in error && "path" in error) {
     return { advice: pathErrorAdvice(String(error.path), codeOf(error) ?? "") };
@@ -103,7 +102,7 @@ const sameBackupAdvice =
   "Check that --data-dir and --wal-dir belong to the same member and were copied at the same moment.";
 
 /** The type is exhaustive, so a new error code does not compile until it has an entry here. */
-const explanations: { readonly [Code in FatalErrorDetail["code"]]: Explain<Code> } = {
+const explanations: { readonly [Code in FatalFault["code"]]: Explain<Code> } = {
   "migration/stopped": (_, { config }) => ({
     cause: `member ${config.name} has stopped itself to protect the etcd cluster, and does not start on this data again`,
     advice: `Run "quoratectl migration check --compare" against an etcd member. Then ${replaceMemberAdvice(config)}, either as etcd or as Quorate with --migrate-from-etcd. If the remaining members have no quorum, restart one etcd member with --force-new-cluster, which removes all others; then ${emptyDirectoriesAdvice(config)}, ${addMemberAdvice(config)}.`,

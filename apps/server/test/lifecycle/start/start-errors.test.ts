@@ -4,7 +4,7 @@ import { createClient, prefix } from "@quorate/client";
 import { CodedError } from "@quorate/common";
 import { WalError } from "@quorate/wal";
 import { describe, expect, it } from "vitest";
-import { explainFailure, type FatalErrorDetail } from "../../../src/lifecycle/start/explain-failure.js";
+import { explainFailure, type FatalFault } from "../../../src/lifecycle/start/explain-failure.js";
 import { serve } from "../../support/serving-member.js";
 import { scratchDirectory } from "../process/scratch.js";
 
@@ -12,7 +12,7 @@ describe("explainFailure", () => {
   const member = { name: "m7", dataDir: "/data", walDir: "/fast", bootstrap: { advertisedPeerUrls: [] } };
   const [file, path, reason] = ["/fast/1.wal", "/data/member/snap/db", "why"];
 
-  it.each<[FatalErrorDetail, string, string]>([
+  it.each<[FatalFault, string, string]>([
     [{ code: "wal/corrupt", file, offset: 9, reason }, file, `snapshot restore ${path}`],
     [{ code: "wal/missing-segment", file, sequence: 3 }, file, "put it back"],
     [{ code: "wal/foreign", file }, file, "quorateutl import /data"],
@@ -27,8 +27,8 @@ describe("explainFailure", () => {
     [{ code: "mvcc/locked", path, reason }, path, "Stop that program"],
     [{ code: "recover/database-damaged", path, reason }, path, "move the contents of /data and /fast away"],
     [{ code: "recover/database-behind-log", applied: 0, firstKept: 9, snapshot: "", reason }, path, "is mounted"],
-  ])("keeps the code of %j, and adds the cause and the next step", (errorDetail, subject, step) => {
-    const thrown = new CodedError(errorDetail);
+  ])("keeps the code of %j, and adds the cause and the next step", (fault, subject, step) => {
+    const thrown = new CodedError(fault);
     const { error, advice } = explainFailure(thrown, member);
     expect(error.slice(0, thrown.message.length)).toBe(thrown.message);
     expect(error.slice(thrown.message.length)).toContain(subject);
@@ -42,14 +42,14 @@ describe("explainFailure", () => {
   });
 
   it("has etcd's text for a database that is older than the log's snapshot", () => {
-    const errorDetail = {
+    const fault = {
       code: "recover/database-behind-log",
       applied: 3,
       firstKept: 9,
       snapshot: "",
       reason,
     } as const;
-    const { error } = explainFailure(new CodedError(errorDetail), member);
+    const { error } = explainFailure(new CodedError(fault), member);
     expect(error).toContain("is an older copy");
     expect(error).toContain("failed to find database snapshot file (snap: snapshot file doesn't exist)");
   });

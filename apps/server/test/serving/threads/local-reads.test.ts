@@ -184,7 +184,7 @@ describe("own reads", () => {
     const serials = manyReads();
     rig.turn();
     const [request] = rig.asked.splice(0) as [Extract<ToCore, { kind: "store-news" }>];
-    rig.reads.receive({ kind: "fail", serial: request.serial, errorDetail: { code: "auth/permission-denied" } });
+    rig.reads.receive({ kind: "fail", serial: request.serial, fault: { code: "auth/permission-denied" } });
     expect(rig.asked.map((message) => "serial" in message && message.serial)).toEqual(serials);
   });
 

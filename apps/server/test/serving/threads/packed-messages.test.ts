@@ -73,7 +73,7 @@ const response: fc.Arbitrary<FromCore> = fc.oneof(
   fc.record({ kind: kind("reply"), serial, parts: fc.tuple(bytes) }),
   fc.record({ kind: kind("chunk"), serial, parts: fc.tuple(bytes), last: fc.boolean() }),
   fc.record({ kind: kind("watch"), stream: serial, parts: fc.tuple(bytes) }),
-  fc.record({ kind: kind("fail"), serial, errorDetail: fc.constant({ code: "server/empty-key" as const }) }),
+  fc.record({ kind: kind("fail"), serial, fault: fc.constant({ code: "server/empty-key" as const }) }),
   fc.record({
     kind: kind("state"),
     state: fc.record({

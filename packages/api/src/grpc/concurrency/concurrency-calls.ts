@@ -1,6 +1,6 @@
 import type { Clock, Logger } from "@quorate/common";
 import { FairShare } from "@quorate/core/contract";
-import type { ErrorDetail } from "@quorate/state-machine";
+import type { Fault } from "@quorate/state-machine";
 import { Code, GrpcServices, LocalCaller, type StreamCall, type UnaryCall } from "@quorate/transport";
 import type { ApiLayer } from "../api-layer.js";
 import { registerKv } from "../kv-service.js";
@@ -20,7 +20,7 @@ const waitingBytes = 16_000;
 export type AbortReason = "gone" | "stopped";
 
 /** Handles one call, and returns the encoded response or an error. The reason of `signal` is an `AbortReason`. */
-export type ConcurrencyHandler = (client: LocalClient, signal: AbortSignal) => Promise<Uint8Array | ErrorDetail>;
+export type ConcurrencyHandler = (client: LocalClient, signal: AbortSignal) => Promise<Uint8Array | Fault>;
 
 /**
  * Runs lock and election calls, which take several steps and may block for as long as their clients wait. The steps are
@@ -102,9 +102,9 @@ export class ConcurrencyCalls {
     this.#waiting++;
     const controller = new AbortController();
     const stream = {
-      end: (errorDetail: ErrorDetail) => {
+      end: (fault: Fault) => {
         controller.abort("stopped" satisfies AbortReason);
-        if (!call.isOver) this.#api.fail(call as UnaryCall, errorDetail);
+        if (!call.isOver) this.#api.fail(call as UnaryCall, fault);
       },
     };
     this.#api.addStream(stream);

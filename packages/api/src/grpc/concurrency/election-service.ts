@@ -14,7 +14,7 @@ import {
   ResignResponse,
   type ResponseHeader,
 } from "@quorate/proto";
-import type { ErrorDetail } from "@quorate/state-machine";
+import type { Fault } from "@quorate/state-machine";
 import type { StreamCall } from "@quorate/transport";
 import { decodeRequest } from "../api-layer.js";
 import { type LocalClient, RejectedError } from "./local-client.js";
@@ -67,7 +67,7 @@ async function campaign(
   client: LocalClient,
   { name, lease, value }: CampaignRequest,
   signal: AbortSignal,
-): Promise<Uint8Array | ErrorDetail> {
+): Promise<Uint8Array | Fault> {
   const ownKey = await joinQueue(client, { name, lease, value });
   if (!ownKey.isNew && Buffer.compare(ownKey.value, value) !== 0) {
     const { succeeded } = await txnIfKeyExists(client, ownKey, proclaimOp(ownKey, value));
@@ -80,7 +80,7 @@ async function campaign(
   return CampaignResponse.encode({ header: ownKey.header, leader });
 }
 
-async function proclaim(client: LocalClient, { leader, value }: ProclaimRequest): Promise<Uint8Array | ErrorDetail> {
+async function proclaim(client: LocalClient, { leader, value }: ProclaimRequest): Promise<Uint8Array | Fault> {
   if (leader === undefined) return { code: "server/leader-key-missing" };
   const { succeeded, header } = await txnIfKeyExists(
     client,
@@ -90,7 +90,7 @@ async function proclaim(client: LocalClient, { leader, value }: ProclaimRequest)
   return succeeded ? ProclaimResponse.encode({ header }) : { code: "server/election-not-leader" };
 }
 
-async function resign(client: LocalClient, { leader }: ResignRequest): Promise<Uint8Array | ErrorDetail> {
+async function resign(client: LocalClient, { leader }: ResignRequest): Promise<Uint8Array | Fault> {
   if (leader === undefined) return { code: "server/leader-key-missing" };
   const { header } = await txnIfKeyExists(client, { key: leader.key, revision: leader.rev }, deletion(leader.key));
   return ResignResponse.encode({ header });

@@ -1,5 +1,5 @@
 import { LockRequest, LockResponse, UnlockRequest, UnlockResponse } from "@quorate/proto";
-import type { ErrorDetail } from "@quorate/state-machine";
+import type { Fault } from "@quorate/state-machine";
 import { decodeRequest } from "../api-layer.js";
 import type { LocalClient } from "./local-client.js";
 import { deletion, joinQueue, waitForOwnership } from "./owner-keys.js";
@@ -31,7 +31,7 @@ async function lock(
   client: LocalClient,
   owner: { name: Uint8Array; lease: bigint; value: Uint8Array },
   signal: AbortSignal,
-): Promise<Uint8Array | ErrorDetail> {
+): Promise<Uint8Array | Fault> {
   const ownKey = await joinQueue(client, owner);
   const ownership = await waitForOwnership(client, ownKey, { name: owner.name, signal });
   return ownership === undefined

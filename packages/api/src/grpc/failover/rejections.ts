@@ -6,14 +6,14 @@ import {
   ServiceLevel,
   type ServiceStatus,
 } from "@quorate/core/contract";
-import { type ErrorDetail, publicError } from "@quorate/state-machine";
+import { type Fault, publicError } from "@quorate/state-machine";
 import type { PeerInfo, StreamCall } from "@quorate/transport";
 import type { CallInfo } from "@quorate/transport/internal";
 import { RejectionHistory } from "./rejection-history.js";
 import type { Outlook } from "./rejected-requests.js";
 import { retryBehaviorOf } from "./retry-behavior.js";
 
-export const tryAnotherMember: ErrorDetail = { code: "server/try-another-member" };
+export const tryAnotherMember: Fault = { code: "server/try-another-member" };
 /** A member with one of these causes completes no request before its outage ends. */
 const blockingCauses: ReadonlySet<ServiceCause> = new Set(["no-quorum", "no-leader", "disk-stalled"]);
 

@@ -1,6 +1,6 @@
 import type { Clock, Timer } from "@quorate/common";
 import { type ServiceCause, ServiceLevel, thresholds } from "@quorate/core/contract";
-import type { ErrorDetail } from "@quorate/state-machine";
+import type { Fault } from "@quorate/state-machine";
 import type { PeerInfo } from "@quorate/transport";
 import type { CallInfo } from "@quorate/transport/internal";
 import { type RejectableCall, type FailoverRejections, tryAnotherMember } from "./rejections.js";
@@ -36,7 +36,7 @@ type Stream = {
    * The outage during which the stream was opened and accepted. Its client has no better member until that one ends.
    */
   acceptedInOutage: number | undefined;
-  end(errorDetail: ErrorDetail): void;
+  end(fault: Fault): void;
   readonly requestMove: (() => void) | undefined;
 };
 
@@ -97,7 +97,7 @@ export class StreamFailover {
    * @param end ends the stream and releases its resources.
    * @param requestMove for a watch stream, asks the core whether it can move. If so, the stream's owner calls `moved`.
    */
-  track(call: RejectableCall, end: (errorDetail: ErrorDetail) => void, requestMove?: () => void): void {
+  track(call: RejectableCall, end: (fault: Fault) => void, requestMove?: () => void): void {
     if (!requiresLeader(call) && retryBehaviorOf(call) === "unknown") return;
     const acceptedInOutage = this.#movesStream(call) ? this.#outageNumber : undefined;
     this.#streams.add({ call, end, requestMove, acceptedInOutage });

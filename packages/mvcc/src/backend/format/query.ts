@@ -1,6 +1,6 @@
 import type { Statement } from "better-sqlite3";
 import { MvccError } from "../../mvcc-error.js";
-import { errorDetailOfFailure } from "../failures.js";
+import { faultOfFailure } from "../failures.js";
 import { isSqliteCorruption } from "./schema.js";
 
 /** A statement that reads one row. A page that SQLite rejects is "mvcc/corrupt", like a record that fails its checksum. */
@@ -13,7 +13,7 @@ export function queryOf(statement: Statement): Query {
         return statement.get(...parameters);
       } catch (cause) {
         if (!isSqliteCorruption(cause)) throw cause;
-        throw new MvccError(errorDetailOfFailure(statement.database.name, cause), { cause });
+        throw new MvccError(faultOfFailure(statement.database.name, cause), { cause });
       }
     },
   };

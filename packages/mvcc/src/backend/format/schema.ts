@@ -272,11 +272,11 @@ export function withOpenErrors<T>(path: string, open: () => T): T {
     return open();
   } catch (error) {
     if (error instanceof MvccError) throw error;
-    throw new MvccError(openErrorDetail(path, error), { cause: error });
+    throw new MvccError(openFault(path, error), { cause: error });
   }
 }
 
-function openErrorDetail(path: string, error: unknown): MvccFault {
+function openFault(path: string, error: unknown): MvccFault {
   const code = (error as { code?: unknown }).code;
   const reason = messageOf(error);
   if (code === "SQLITE_NOTADB") return { code: "mvcc/foreign-file", path, reason: "not an SQLite database" };

@@ -1,4 +1,4 @@
-import { errorDetailOfFailure, failureKindOf, withSystemCause } from "../failures.js";
+import { faultOfFailure, failureKindOf, withSystemCause } from "../failures.js";
 import { holdFiles, isMountPoint, realPathOf, replaceFile, rewritePath } from "../file/files.js";
 import { type BackendSize, inUseBytesOf, type RewriteState } from "../jobs.js";
 import { type OmittedRows, Rewrite } from "./rewrite.js";
@@ -94,6 +94,6 @@ export class Rewriter {
     this.end();
     return cause === undefined || failureKindOf(cause) === "no-space"
       ? { kind: "no-space", neededBytes: bytes + reserveFor("rewrite", bytes) }
-      : { kind: "failed", fault: errorDetailOfFailure(this.#path, cause) };
+      : { kind: "failed", fault: faultOfFailure(this.#path, cause) };
   }
 }

@@ -2,7 +2,7 @@ import { quoteGoBytes } from "@quorate/common/internal";
 import { MvccError, type MvccFault } from "../../mvcc-error.js";
 import { latin1FromBytes } from "../../record/key-range.js";
 
-export type CorruptionErrorDetail = Extract<MvccFault, { code: "mvcc/corrupt" }>;
+export type CorruptionFault = Extract<MvccFault, { code: "mvcc/corrupt" }>;
 
 /** An error message quotes at most this many bytes of a key. */
 const namedBytesMax = 512;
@@ -26,7 +26,7 @@ export function undecodable(path: string, key: Uint8Array): MvccError {
 }
 
 /** The details of a corruption error from this thread or another, or undefined for any other error. */
-export function corruptionOf(error: unknown): CorruptionErrorDetail | undefined {
+export function corruptionOf(error: unknown): CorruptionFault | undefined {
   const fault = (error as { fault?: MvccFault } | undefined)?.fault;
   return fault?.code === "mvcc/corrupt" ? fault : undefined;
 }
@@ -41,7 +41,7 @@ export function isInconsistent(error: unknown): boolean {
   return corruptionOf(error)?.kind === "inconsistent";
 }
 
-function corruptionDetail(path: string, what: string, key: Uint8Array | undefined): CorruptionErrorDetail {
+function corruptionDetail(path: string, what: string, key: Uint8Array | undefined): CorruptionFault {
   if (key === undefined || key.length === 0) return { code: "mvcc/corrupt", path, reason: what };
   const named = key.subarray(0, namedBytesMax);
   return { code: "mvcc/corrupt", path, reason: `${what} (key ${quoteGoBytes(named)})`, keys: [latin1FromBytes(named)] };

@@ -138,9 +138,9 @@ async function backedUp(given: Parameters<typeof backedUpCluster>[0] = {}) {
   return { ...backup, site, expectRestorable };
 }
 
-const faultyTarget = (errorDetail: "full" | "hangs") => async (kind: FindingKind) => {
+const faultyTarget = (fault: "full" | "hangs") => async (kind: FindingKind) => {
   const { site, target, expectRestorable } = await backedUp();
-  target.fault = (request) => (isModelWrite(request) ? errorDetail : undefined);
+  target.fault = (request) => (isModelWrite(request) ? fault : undefined);
   await site.remedy(kind, "Check the backup target", () => Object.assign(target, { fault: () => undefined }));
   await expectRestorable();
 };

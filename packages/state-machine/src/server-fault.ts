@@ -1,5 +1,5 @@
 /** The server's own reasons to reject a request. `public-errors.ts` combines them with the errors of the packages. */
-export type ServerErrorDetail =
+export type ServerFault =
   | { code: "server/empty-key" }
   | { code: "server/key-not-found" }
   | { code: "server/value-provided" }

@@ -1,3 +1,3 @@
-export { type Kernel, type KernelView, openKernel } from "./kernel.js";
+export { type Core, type CoreView, openCore } from "./core.js";
 export { MemberCore } from "./member-core.js";
 export { RaftHooks } from "./raft-hooks.js";

@@ -7,7 +7,7 @@ import type { ClientRequest, CoreLink, ToCore } from "./contract/core-link.js";
 import { electionTimeoutMs } from "./contract/core-options.js";
 import { FeatureSet } from "./contract/feature-set.js";
 import type { Features } from "./contract/feature.js";
-import type { Kernel } from "./kernel.js";
+import type { Core } from "./core.js";
 import type { StallCause } from "./contract/stall.js";
 import { type ReplicationParts, openReplicationParts } from "./replication-parts.js";
 import type { LeaveCluster } from "./members/leave-cluster.js";
@@ -30,7 +30,7 @@ const catchUpElectionTimeouts = 3;
 export class MemberCore implements CoreLink {
   /** Reports when this member has been removed from its cluster. */
   readonly removal: LeaveCluster;
-  readonly #kernel: Kernel;
+  readonly #core: Core;
   /** The components that serve client requests, and those that replicate and apply the log. */
   readonly #requestParts: RequestParts;
   readonly #replicationParts: ReplicationParts;
@@ -44,21 +44,21 @@ export class MemberCore implements CoreLink {
   #isStopped = false;
 
   /**
-   * @param features the modules, such as maintenance, that have been built on `kernel`, the components that they share
+   * @param features the modules, such as maintenance, that have been built on `core`, the components that they share
    * with the core.
    */
-  constructor(kernel: Kernel, features: Features) {
-    this.#kernel = kernel;
+  constructor(core: Core, features: Features) {
+    this.#core = core;
     this.#features = new FeatureSet(features.all);
     this.#logGuard = features.logGuard;
     this.#changeRecorder = features.changes;
-    this.#requestParts = openRequestParts(kernel, this.#features, {
+    this.#requestParts = openRequestParts(core, this.#features, {
       send: (message) => this.#schedule(message),
       propose: (request) => this.#admitWrite(request),
     });
-    this.#replicationParts = openReplicationParts(kernel, this.#requestParts, features, this.#features);
+    this.#replicationParts = openReplicationParts(core, this.#requestParts, features, this.#features);
     // Clients wait until this member's data is known to come from the same bootstrap or restore as the cluster's.
-    this.#ready = features.origins.whenVerified(kernel.publishMember.published).then(() => this.#catchUp());
+    this.#ready = features.origins.whenVerified(core.publishMember.published).then(() => this.#catchUp());
     // A rejection is reported through `ready`.
     this.#caughtUp = this.#ready.then(
       () => this.#keepCatchingUp(),
@@ -81,7 +81,7 @@ export class MemberCore implements CoreLink {
   }
 
   async #keepCatchingUp(): Promise<void> {
-    const { readIndexQueue, ports, options } = this.#kernel;
+    const { readIndexQueue, ports, options } = this.#core;
     while (!readIndexQueue.hasCaughtUp && !this.#isStopped) {
       await new Promise<void>((resolve) => ports.clock.after(options.raft.heartbeatMs, resolve));
       if (!this.#isStopped) await this.#catchUp();
@@ -89,7 +89,7 @@ export class MemberCore implements CoreLink {
   }
 
   async #catchUp(): Promise<void> {
-    const { readIndexQueue, options } = this.#kernel;
+    const { readIndexQueue, options } = this.#core;
     await readIndexQueue.caughtUp(catchUpElectionTimeouts * electionTimeoutMs(options.raft));
   }
 
@@ -97,8 +97,8 @@ export class MemberCore implements CoreLink {
    * For work on behalf of clients that is done in this thread, but outside the core. A flow is the requests of one user
    * on one connection.
    */
-  get scheduling(): Pick<Kernel, "scheduler" | "flows"> {
-    return this.#kernel;
+  get scheduling(): Pick<Core, "scheduler" | "flows"> {
+    return this.#core;
   }
 
   /** Open watch streams. */
@@ -108,53 +108,53 @@ export class MemberCore implements CoreLink {
 
   /** The cause of the stall while this member cannot persist or apply; otherwise undefined. */
   get stall(): StallCause | undefined {
-    return this.#kernel.stall.cause;
+    return this.#core.stall.cause;
   }
 
   /** Whether this member has caught up since its start. Until then it refuses its clients' serializable reads. */
   get hasCaughtUp(): boolean {
-    return this.#kernel.readIndexQueue.hasCaughtUp;
+    return this.#core.readIndexQueue.hasCaughtUp;
   }
 
   /** Whether corruption makes this member refuse all reads. */
   get isUnreadable(): boolean {
-    return this.#kernel.progress.halt?.rejectsReads === true;
+    return this.#core.progress.halt?.rejectsReads === true;
   }
 
   /** Whether this member accepts requests. */
-  get availability(): Pick<Kernel["availability"], "service" | "isStarved" | "wasPaused"> {
-    return this.#kernel.availability;
+  get availability(): Pick<Core["availability"], "service" | "isStarved" | "wasPaused"> {
+    return this.#core.availability;
   }
 
   /** The state of the external store that decides which of two voters may continue alone. */
-  get witness(): Pick<Kernel["witness"], "report" | "totals"> {
-    return this.#kernel.witness;
+  get witness(): Pick<Core["witness"], "report" | "totals"> {
+    return this.#core.witness;
   }
 
   linkState(peer: MemberId): LinkState | undefined {
-    return this.#kernel.availability.linkTo(peer)?.state;
+    return this.#core.availability.linkTo(peer)?.state;
   }
 
   /** This member's Raft status, for metrics and HTTP pages. */
   raftStatus(): { leader: MemberId | undefined; isLeader: boolean; term: Term; commit: LogIndex; applied: LogIndex } {
-    const { leader, isLeader } = this.#kernel.leadership;
-    const { commit, applied } = this.#kernel.progress;
-    return { leader, isLeader, term: this.#kernel.raft.term, commit, applied: applied.index };
+    const { leader, isLeader } = this.#core.leadership;
+    const { commit, applied } = this.#core.progress;
+    return { leader, isLeader, term: this.#core.raft.term, commit, applied: applied.index };
   }
 
   /** This member's queue lengths and its view of its peers, for metrics. */
   load(): CoreLoad {
     return coreLoad(
-      { status: this.#kernel.raft.status(), progress: this.#kernel.progress, otherMembers: this.#kernel.otherMembers },
-      { queuedTasks: this.#kernel.scheduler.size, queuedWrites: this.#requestParts.writes.size },
-      this.#kernel.ports,
+      { status: this.#core.raft.status(), progress: this.#core.progress, otherMembers: this.#core.otherMembers },
+      { queuedTasks: this.#core.scheduler.size, queuedWrites: this.#requestParts.writes.size },
+      this.#core.ports,
     );
   }
 
   /** Bytes that the core's queues hold, for metrics. */
   memoryUse(): { logBytes: number; rangeBytes: number; watchBytes: number } {
     return {
-      logBytes: this.#kernel.log.bytes,
+      logBytes: this.#core.log.bytes,
       rangeBytes: this.#requestParts.responses.memory.heldBytes,
       watchBytes: this.#requestParts.watches.inFlightBytes,
     };
@@ -170,16 +170,16 @@ export class MemberCore implements CoreLink {
     this.#isTicking = true;
     this.#replicationParts.peers.membersChanged();
     this.#tick();
-    this.#kernel.availability.start();
+    this.#core.availability.start();
     this.#requestParts.downgrade.start();
-    this.#kernel.applyMonitor.start();
+    this.#core.applyMonitor.start();
     this.#features.start();
   }
 
   /** Receives a message from the API layer. */
   send(message: ToCore): void {
-    this.#kernel.flows.observer?.received(message);
-    const { waits } = this.#kernel.requests;
+    this.#core.flows.observer?.received(message);
+    const { waits } = this.#core.requests;
     const trace = waits && (message as Partial<Pick<ClientRequest, "trace">>).trace;
     if (trace !== undefined && isSampled(trace) && "serial" in message)
       waits?.arrived(message.serial, trace, { needsLeader: needsLeader(message) });
@@ -192,14 +192,14 @@ export class MemberCore implements CoreLink {
    */
   #schedule(message: ToCore): void {
     if (this.#isStopped) return;
-    const { flows } = this.#kernel;
+    const { flows } = this.#core;
     switch (message.kind) {
       case "propose":
         return this.#requestParts.writes.add(flows.of(message.caller), message);
       case "lease-time-to-live":
       case "lease-list":
       case "rpc":
-        return scheduleRequest(this.#kernel, "request", flows.of(message.caller), message, this.#dispatch);
+        return scheduleRequest(this.#core, "request", flows.of(message.caller), message, this.#dispatch);
       default:
         return this.#dispatch(message);
     }
@@ -219,11 +219,11 @@ export class MemberCore implements CoreLink {
     const message = this.#admit(unchecked);
     if (message === undefined) return false;
     const isGrant = fieldOf(message.entry) === EntryField.leaseGrant;
-    if (isGrant && !this.#kernel.leaseMemory.admits(this.#kernel.flows.of(message.caller), message.entry)) {
-      this.#kernel.requests.fail(message.serial, { code: "server/too-many-leases" });
+    if (isGrant && !this.#core.leaseMemory.admits(this.#core.flows.of(message.caller), message.entry)) {
+      this.#core.requests.fail(message.serial, { code: "server/too-many-leases" });
       return false;
     }
-    if (!this.#kernel.deletionGuard.admits(message.serial, message.entry)) return false;
+    if (!this.#core.deletionGuard.admits(message.serial, message.entry)) return false;
     this.#propose(message);
     return true;
   }
@@ -267,7 +267,7 @@ export class MemberCore implements CoreLink {
             message.trace,
           );
         }
-        return this.#kernel.changeMembers.request(message.serial, message.request, message.trace);
+        return this.#core.changeMembers.request(message.serial, message.request, message.trace);
       case "move-leader":
         return this.#moveLeader(message);
       case "raise-no-space":
@@ -276,7 +276,7 @@ export class MemberCore implements CoreLink {
       case "lock-wait-end":
         return this.#traceLockWait(message);
       case "pull":
-        return this.#kernel.requests.pull(message.serial);
+        return this.#core.requests.pull(message.serial);
       case "cancel":
         return this.#cancel(message.serial);
       case "abandon":
@@ -293,18 +293,18 @@ export class MemberCore implements CoreLink {
    * election. It takes at most the request timeout.
    */
   async transferLeadership(): Promise<void> {
-    this.#kernel.memberConditions.markStopping();
+    this.#core.memberConditions.markStopping();
     this.#features.prepareStop();
-    if (this.#kernel.witness.policyFacts !== undefined) await this.#kernel.witness.prepareStop();
-    if (!this.#isStopped) await this.#kernel.leadership.transferBeforeStop();
+    if (this.#core.witness.policyFacts !== undefined) await this.#core.witness.prepareStop();
+    if (!this.#isStopped) await this.#core.leadership.transferBeforeStop();
   }
 
   /** Transfers the leadership, persists the state that a restart needs, and stops. No response is sent after this. */
   async stop(): Promise<void> {
     await this.transferLeadership();
-    this.#kernel.leaseExpiry.checkpointAll();
+    this.#core.leaseExpiry.checkpointAll();
     await this.#whenAllApplied();
-    this.#kernel.storeInternals.releaseFile();
+    this.#core.storeInternals.releaseFile();
     await this.#features.drain();
     await this.#replicationParts.installSnapshot.settled();
     await this.#replicationParts.logCompaction.drain();
@@ -315,7 +315,7 @@ export class MemberCore implements CoreLink {
 
   /** A component that rejects its waiters when it stops comes before those that might retry. */
   #stopOrder(): readonly { stop(): void }[] {
-    const parts = { ...this.#kernel, ...this.#requestParts, ...this.#replicationParts };
+    const parts = { ...this.#core, ...this.#requestParts, ...this.#replicationParts };
     return [
       parts.leaseExpiry,
       parts.watches,
@@ -353,49 +353,49 @@ export class MemberCore implements CoreLink {
 
   /** Waits until the leader has applied its whole log, but at most an election timeout, since it may be deposed. */
   #whenAllApplied(): Promise<void> {
-    this.#kernel.proposals.flush();
-    if (!this.#kernel.leadership.isLeader) return Promise.resolve();
-    const timeoutMs = electionTimeoutMs(this.#kernel.options.raft);
+    this.#core.proposals.flush();
+    if (!this.#core.leadership.isLeader) return Promise.resolve();
+    const timeoutMs = electionTimeoutMs(this.#core.options.raft);
     return new Promise((resolve) =>
-      this.#kernel.progress.whenApplied(this.#kernel.log.lastIndex, timeoutMs, () => resolve()),
+      this.#core.progress.whenApplied(this.#core.log.lastIndex, timeoutMs, () => resolve()),
     );
   }
 
   #propose({ serial, entry, client, trace }: Extract<ToCore, { kind: "propose" }>): void {
     if (client !== undefined) this.#changeRecorder.proposed(serial, client);
-    this.#kernel.proposals.propose(serial, entry, trace);
+    this.#core.proposals.propose(serial, entry, trace);
   }
 
   #cancel(serial: number): void {
-    const isKnown = this.#kernel.requests.cancel(serial) || this.#requestParts.reads.cancel(serial);
-    if (!isKnown) this.#kernel.proposals.cancel(serial);
+    const isKnown = this.#core.requests.cancel(serial) || this.#requestParts.reads.cancel(serial);
+    if (!isKnown) this.#core.proposals.cancel(serial);
   }
 
   /** Drops work that has not started. Unlike after `cancel`, the API layer still waits for a response. */
   #abandon(serial: number): void {
-    const { requests, proposals } = this.#kernel;
+    const { requests, proposals } = this.#core;
     if (this.#requestParts.reads.cancel(serial)) requests.fail(serial, { code: "server/deadline" });
     else if (!requests.abandon(serial)) proposals.abandon(serial);
   }
 
   /** Fails a request that has timed out. One that no component has registered must be a proposal in flight. */
   #timeOut(serial: number, waitedMs: number): void {
-    const isKnown = this.#kernel.requests.timeOut(serial, waitedMs) || this.#requestParts.reads.timeOut(serial);
-    if (!isKnown) this.#kernel.proposals.timeOut(serial, waitedMs);
+    const isKnown = this.#core.requests.timeOut(serial, waitedMs) || this.#requestParts.reads.timeOut(serial);
+    if (!isKnown) this.#core.proposals.timeOut(serial, waitedMs);
   }
 
   #serveRpc(message: Extract<ToCore, { kind: "rpc" }>): void {
-    const { otherMembers, flows } = this.#kernel;
+    const { otherMembers, flows } = this.#core;
     const route = this.#features.routeOf(message.path);
     const handle = (): void => {
       if (!this.#isStopped) otherMembers.traced(message.trace, () => route.handle(message));
     };
-    const schedule = (): void => scheduleRequest(this.#kernel, "request", flows.of(message.caller), message, handle);
+    const schedule = (): void => scheduleRequest(this.#core, "request", flows.of(message.caller), message, handle);
     if (route.permission !== "admin" || !this.#requestParts.adminCheck.deferToLeader(message, schedule)) handle();
   }
 
   #traceLockWait({ kind, serial, revision }: Extract<ToCore, { kind: "lock-wait" | "lock-wait-end" }>): void {
-    const { requests, tracedRevisions } = this.#kernel;
+    const { requests, tracedRevisions } = this.#core;
     const cause = tracedRevisions.find(revision)?.apply;
     if (kind === "lock-wait") return requests.waits?.begin(serial, "core.wait-lock", cause);
     requests.waits?.end(serial, cause);
@@ -403,14 +403,14 @@ export class MemberCore implements CoreLink {
   }
 
   #moveLeader({ serial, to, trace }: Extract<ToCore, { kind: "move-leader" }>): void {
-    const span = startChildSpan(this.#kernel.ports.tracer, "core.move-leader", trace);
+    const span = startChildSpan(this.#core.ports.tracer, "core.move-leader", trace);
     // The request is recorded as the reason for the next leader change, unless the transfer fails.
-    const withdraw = this.#kernel.memberConditions.leaderHistory.requested(to);
-    this.#kernel.leadership.transfer(to, (fault) => {
+    const withdraw = this.#core.memberConditions.leaderHistory.requested(to);
+    this.#core.leadership.transfer(to, (fault) => {
       if (fault !== undefined) withdraw();
       span?.setAttributes({ "raft.peer": to.toString(16), "error.type": fault?.code }).end();
-      if (fault === undefined) this.#kernel.requests.respond(serial, [new Uint8Array(0)]);
-      else this.#kernel.requests.fail(serial, fault);
+      if (fault === undefined) this.#core.requests.respond(serial, [new Uint8Array(0)]);
+      else this.#core.requests.fail(serial, fault);
     });
   }
 
@@ -419,12 +419,12 @@ export class MemberCore implements CoreLink {
     // Fault masking withholds a tick from Raft while a throttled leader is probably just paused.
     const isCounted = this.#replicationParts.hooks.ticked();
     const nextMs = this.#tickIntervalMs();
-    this.#kernel.memberConditions.ticked(nextMs);
-    if (isCounted) this.#kernel.inputQueue.push({ kind: "tick" });
-    this.#kernel.proposals.releaseHeld();
+    this.#core.memberConditions.ticked(nextMs);
+    if (isCounted) this.#core.inputQueue.push({ kind: "tick" });
+    this.#core.proposals.releaseHeld();
     this.#requestParts.writes.ticked();
-    this.#kernel.apiStateReporter.report();
-    this.#kernel.ports.clock.after(nextMs, () => this.#tick());
+    this.#core.apiStateReporter.report();
+    this.#core.ports.clock.after(nextMs, () => this.#tick());
   }
 
   /**
@@ -432,7 +432,7 @@ export class MemberCore implements CoreLink {
    * rejecting requests.
    */
   #tickIntervalMs(): number {
-    const { raft, log, progress, scheduler, stall, options, ports } = this.#kernel;
+    const { raft, log, progress, scheduler, stall, options, ports } = this.#core;
     const { voters, learners } = raft.confState;
     const isAlone = raft.singleVoterReadIndex !== undefined && voters.length + learners.length === 1;
     const isIdle = progress.applied.index === log.lastIndex && scheduler.backlog === 0 && stall.longestWaitMs === 0;

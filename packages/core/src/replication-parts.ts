@@ -2,7 +2,7 @@ import { Applier } from "./apply/applier.js";
 import type { FeatureSet } from "./contract/feature-set.js";
 import type { Features } from "./contract/feature.js";
 import { Driver } from "./driver.js";
-import type { Kernel } from "./kernel.js";
+import type { Core } from "./core.js";
 import { RaftHooks } from "./raft-hooks.js";
 import { Peers } from "./peers/peers.js";
 import { DeferredProposals } from "./propose/deferred-proposals.js";
@@ -29,7 +29,7 @@ export type ReplicationParts = Readonly<{
 
 /** Builds the components that replicate and apply the log. The driver comes last, because it starts to step inputs. */
 export function openReplicationParts(
-  kernel: Kernel,
+  core: Core,
   requestParts: RequestParts,
   featureRoles: Features,
   features: FeatureSet,
@@ -48,20 +48,19 @@ export function openReplicationParts(
     progress,
     requests,
     spans,
-  } = kernel;
-  const { stages, apiStateReporter, readIndexQueue, leadership, leaderLease, voteDelay, stall, heartbeats } = kernel;
-  const { proposals, forwarded, peerRequests, publishMember, leaseExpiry, availability, witness, changeMembers } =
-    kernel;
+  } = core;
+  const { stages, apiStateReporter, readIndexQueue, leadership, leaderLease, voteDelay, stall, heartbeats } = core;
+  const { proposals, forwarded, peerRequests, publishMember, leaseExpiry, availability, witness, changeMembers } = core;
   const { responses, logins, spaceAlarm, watches, leaveCluster, clusterVersion } = requestParts;
   // `origins` checks that peers' data comes from the same bootstrap or restore, `logGuard` keeps the log safe for etcd
   // members during a migration, and `changes` records the client and time of each revision.
   const { origins, logGuard, changes } = featureRoles;
 
-  const compacted = new CompactedLog(kernel, { batchBytes: options.memory?.logTailBytes }, ports);
+  const compacted = new CompactedLog(core, { batchBytes: options.memory?.logTailBytes }, ports);
   const snapshotSender = new SnapshotSender(
     {
       state,
-      copies: kernel.storeInternals,
+      copies: core.storeInternals,
       log: compacted,
       raft,
       inputQueue,
@@ -69,7 +68,7 @@ export function openReplicationParts(
     },
     ports,
   );
-  const snapshotReceiver = new SnapshotReceiver({ state, progress, inputQueue, pacing: kernel.pacing }, options, ports);
+  const snapshotReceiver = new SnapshotReceiver({ state, progress, inputQueue, pacing: core.pacing }, options, ports);
   const catchUp = new CatchUp({ state, raft, log, inputQueue, compacted, snapshotSender }, options.raft, ports);
   raft.useCompactedEntries(catchUp);
   const logCompaction = new LogCompaction(
@@ -86,7 +85,7 @@ export function openReplicationParts(
       proposals,
       peerRequests,
       origins,
-      capabilities: kernel.capabilities,
+      capabilities: core.capabilities,
       spans,
       heartbeats,
       forwarded,
@@ -103,8 +102,8 @@ export function openReplicationParts(
       inputQueue,
       progress,
       spans,
-      electionWaitTracer: kernel.electionWaitTracer,
-      requestWaits: kernel.requests.waits,
+      electionWaitTracer: core.electionWaitTracer,
+      requestWaits: core.requests.waits,
       readIndexQueue,
       leadership,
       leaderLease,
@@ -116,7 +115,7 @@ export function openReplicationParts(
       writes: requestParts.writes,
       forwarded,
       leaseExpiry,
-      leaseMemory: kernel.leaseMemory,
+      leaseMemory: core.leaseMemory,
       publishMember,
       clusterVersion,
       logCompaction,
@@ -134,9 +133,9 @@ export function openReplicationParts(
       progress,
       requests,
       responses,
-      scheduler: kernel.scheduler,
-      flows: kernel.flows,
-      requesters: kernel.requesters,
+      scheduler: core.scheduler,
+      flows: core.flows,
+      requesters: core.requesters,
       leaseKeys: requestParts.leaseKeys,
       writes: requestParts.writes,
       proposals,

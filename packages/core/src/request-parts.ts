@@ -3,7 +3,7 @@ import { Admission } from "./access/admission.js";
 import type { CoreLink } from "./contract/core-link.js";
 import { schedulingOf } from "./contract/core-options.js";
 import type { FeatureSet } from "./contract/feature-set.js";
-import type { Kernel } from "./kernel.js";
+import type { Core } from "./core.js";
 import { LeaseForwarding } from "./lease/lease-forwarding.js";
 import { LeaseKeyLists } from "./lease/lease-key-lists.js";
 import { LeaseRequests } from "./lease/lease-requests.js";
@@ -42,11 +42,11 @@ export type RequestParts = Readonly<{
   downgrade: Downgrade;
 }>;
 
-/** Builds the components that handle client requests. @param core receives the requests that resume after a wait. */
+/** Builds the components that handle client requests. @param link receives the requests that resume after a wait. */
 export function openRequestParts(
-  kernel: Kernel,
+  core: Core,
   features: FeatureSet,
-  core: CoreLink & { propose(request: WriteRequest): boolean },
+  link: CoreLink & { propose(request: WriteRequest): boolean },
 ): RequestParts {
   const {
     state,
@@ -62,23 +62,26 @@ export function openRequestParts(
     headers,
     readSpans,
     stages,
-  } = kernel;
-  const { readIndexQueue, leadership, proposals, forwarded, peerRequests, leaseExpiry } = kernel;
-  const { scheduler, flows, queueWaits, changeMembers, requesters } = kernel;
+  } = core;
+  const { readIndexQueue, leadership, proposals, forwarded, peerRequests, leaseExpiry } = core;
+  const { scheduler, flows, queueWaits, changeMembers, requesters } = core;
   const { member } = state;
 
   const memory = new ResponseMemory(options, ports);
   const pacer = new ResponsePacer({ memory, scheduler, mvcc: state.mvcc, waits: requests.waits }, ports);
   const responses = { requests, memory, pacer };
   const access = new Access(state, (path) => features.routeOf(path).permission);
-  const admission = new Admission({ access, readIndexQueue, features, progress, requests, requesters, core }, options);
+  const admission = new Admission(
+    { access, readIndexQueue, features, progress, requests, requesters, core: link },
+    options,
+  );
   const writes = new WriteQueue(
-    { scheduler, waits: queueWaits, requests, mvcc: state.mvcc, log, progress, proposals, propose: core.propose },
+    { scheduler, waits: queueWaits, requests, mvcc: state.mvcc, log, progress, proposals, propose: link.propose },
     options,
     ports,
   );
   const logins = new Logins(
-    { state, ids: requestIds, readIndexQueue, requests, proposals, writes, flows, scheduler, readSpans, core },
+    { state, ids: requestIds, readIndexQueue, requests, proposals, writes, flows, scheduler, readSpans, core: link },
     options,
     ports,
   );
@@ -113,7 +116,7 @@ export function openRequestParts(
       leadership,
       proposals,
       clusterVersion,
-      readSpans: kernel.readSpans,
+      readSpans: core.readSpans,
     },
     options,
     ports,
@@ -125,7 +128,7 @@ export function openRequestParts(
       member,
       leadership,
       requests,
-      publishMember: kernel.publishMember,
+      publishMember: core.publishMember,
       lessor: state.lessor,
       leaseExpiry,
       leaseKeys,
@@ -151,7 +154,7 @@ export function openRequestParts(
       scheduler,
       flows,
       emit,
-      tracedRevisions: kernel.tracedRevisions,
+      tracedRevisions: core.tracedRevisions,
     },
     { limits: options.limits, ...schedulingOf(options) },
     ports,
@@ -184,7 +187,7 @@ export function openRequestParts(
       requests,
       leadership,
       peerRequests,
-      otherMembers: kernel.otherMembers,
+      otherMembers: core.otherMembers,
     }),
     logins,
     spaceAlarm,

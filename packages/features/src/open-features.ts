@@ -1,6 +1,6 @@
 import type { MemberId } from "@quorate/common";
 import type { OriginChecker } from "@quorate/common/internal";
-import type { Kernel } from "@quorate/core";
+import type { Core } from "@quorate/core";
 import type { Features } from "@quorate/core/contract";
 import type { PeerHistory } from "@quorate/core/origin";
 import type { MemberBackup } from "./backup/backup-port.js";
@@ -56,22 +56,22 @@ type FeatureDependencies = Readonly<{
 
 /** Creates the features of a member. They do not import each other: what one needs of another is passed here. */
 export function openFeatures(
-  kernel: Kernel,
+  core: Core,
   dependencies: FeatureDependencies,
 ): Readonly<{ features: Features; access: FeatureAccess }> {
-  const maintenance = openMaintenance(kernel, dependencies.origin);
-  const migration = new Migration(kernel, dependencies.openMigration);
-  const usage = openUsage(kernel);
-  const witness = openWitnessFeature(kernel);
-  const diagnosis = openDiagnosis(kernel, async (members) => [
+  const maintenance = openMaintenance(core, dependencies.origin);
+  const migration = new Migration(core, dependencies.openMigration);
+  const usage = openUsage(core);
+  const witness = openWitnessFeature(core);
+  const diagnosis = openDiagnosis(core, async (members) => [
     ...witness.status.findings(members),
     ...(await usage.findings(members)),
   ]);
-  const backup = openBackupFeature(kernel, { create: dependencies.createBackup, departures: migration.departures });
-  const integrity = openIntegrity(kernel, dependencies);
+  const backup = openBackupFeature(core, { create: dependencies.createBackup, departures: migration.departures });
+  const integrity = openIntegrity(core, dependencies);
   const opened: OpenedFeatures = { maintenance, diagnosis, backup, migration, integrity, usage, witness };
   const { originCheck, corruptionCheck } = maintenance;
-  kernel.memberConditions.include(() => {
+  core.memberConditions.include(() => {
     // The generation, a hash of the cluster's first request, tells apart clusters with the same IDs. It is not reported
     // for a cluster that has had a member which records none, such as etcd (`isMixed`). `claim` is this member's
     // statement of where its data came from.

@@ -1,11 +1,11 @@
-// Assembles a member: it recovers the WAL and the database, builds the state machine, the kernel (Raft, apply and
-// reads) and the features (such as backups) on them, and connects an API layer. The kernel and the features together
+// Assembles a member: it recovers the WAL and the database, builds the state machine, the core (Raft, apply and
+// reads) and the features (such as backups) on them, and connects an API layer. The core and the features together
 // are the core. It opens no sockets, so the daemon, embedding and the simulation all share it.
 import { ApiLayer, type Readiness } from "@quorate/api/grpc";
 import { AuthSpans, AuthStore, Passwords, SimpleTokens } from "@quorate/auth";
 import type { ClusterId, Disk, MemberId } from "@quorate/common";
 import { Pacing } from "@quorate/common/internal";
-import { MemberCore, openKernel } from "@quorate/core";
+import { MemberCore, openCore } from "@quorate/core";
 import { type CorePorts, type FromCore, responseBoundsOf } from "@quorate/core/contract";
 import { checkpointIntervalMinSeconds } from "@quorate/core/lease";
 import { packageTracer } from "@quorate/core/tracing";
@@ -118,46 +118,46 @@ export async function startMember(
   };
   const backup = createBackup && ((source: BackupSource) => createBackup(source, backupOptions, ports));
   const { files, logDisk: disk } = ports;
-  const kernel = openKernel(
+  const core = openCore(
     { ...recovered, state, watchHub, requestIds, walDirectory: settings.walDirectory, disk, files, pacing },
     settings,
     { ...ports, network, hasFreeSpace, buildVersion, passwords: ports.passwords ?? new Passwords() },
     (message) => router.receive(interceptCorruptionError(message, state, ports)),
   );
   // `access` has the features that code outside the core may call.
-  const { features, access } = openFeatures(kernel, {
+  const { features, access } = openFeatures(core, {
     origin: recovered.origin,
     openMigration,
     createBackup: backup,
     restart: ports.restart,
     divertClients: ports.divertClients,
-    checkpointLog: (): Promise<void> => core.checkpointLog(),
+    checkpointLog: (): Promise<void> => memberCore.checkpointLog(),
   });
-  const core = Object.assign(new MemberCore(kernel, features), access);
+  const memberCore = Object.assign(new MemberCore(core, features), access);
   corruptionHandler = access.integrity.corruptionHandler;
-  const api = new ApiLayer({ link: core, ids: requestIds, memory: core.traces }, settings, ports);
+  const api = new ApiLayer({ link: memberCore, ids: requestIds, memory: memberCore.traces }, settings, ports);
   router.attach(0, (message) => api.receive(message));
   const apiServices = new ApiServices(api, ports);
-  core.start();
+  memberCore.start();
   return {
     id: member,
     cluster,
     state,
     files: ports.files,
-    core,
+    core: memberCore,
     api,
     startMs,
     attachApiThread: (threadIndex, receive) => router.attach(threadIndex, receive),
     watchHub,
-    ready: core.ready,
+    ready: memberCore.ready,
     canServeLocally: () => canServeLocally({ ...recovered, state }, api.state.service, recoveredIndex),
     reportReadiness: (readiness) => apiServices.reportReadiness(readiness),
     register: (services) => apiServices.register(services),
     endStreams: () => apiServices.endStreams(),
-    transferLeadership: () => core.transferLeadership(),
+    transferLeadership: () => memberCore.transferLeadership(),
     fail: fatal,
     stop: async () => {
-      await core.stop();
+      await memberCore.stop();
       api.stop();
       await recovered.mvcc.close();
       await recovered.wal.close();

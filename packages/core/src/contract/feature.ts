@@ -1,5 +1,5 @@
-// The interfaces between the kernel (replication and request handling, in `core/`) and the features built on it.
-// The kernel knows features only by these types.
+// The interfaces between the core and the features built on it.
+// The core knows features only by these types.
 import type { MemberId, Wait } from "@quorate/common";
 import type { OriginChecker } from "@quorate/common/internal";
 import type { Entry } from "@quorate/raft";
@@ -7,7 +7,7 @@ import type { ApplyContext, EntryView, EtcdApplyOverrides } from "@quorate/state
 import type { ToCore } from "./core-link.js";
 import type { Routes } from "./rpc.js";
 
-/** A feature's RPCs and lifecycle. The kernel calls each hook for all features, in their order. */
+/** A feature's RPCs and lifecycle. The core calls each hook for all features, in their order. */
 export type Feature<Name extends string = string> = {
   readonly routes: Routes<Name>;
   start(): void;
@@ -17,7 +17,7 @@ export type Feature<Name extends string = string> = {
   applied?(): void;
   /** The member is about to hand over leadership and stop. */
   prepareStop?(): void;
-  /** Finishes work while the kernel still runs. It has a time limit of its own, and never rejects. */
+  /** Finishes work while the core still runs. It has a time limit of its own, and never rejects. */
   drain?(): Promise<void>;
   stop?(): void;
 };

@@ -1,12 +1,12 @@
 import type { MemberId } from "@quorate/common";
-import type { KernelView } from "@quorate/core";
+import type { CoreView } from "@quorate/core";
 import { type Feature, routesOf, type RpcResult, unaryHandler } from "@quorate/core/contract";
 import { PeerRequestKind } from "@quorate/core/peers";
 import { BackupResponse } from "@quorate/proto";
 import type { BackupSource, MemberBackup } from "./backup-port.js";
 import { backupRpcs } from "./rpcs.js";
 
-type Kernel = KernelView<
+type Core = CoreView<
   | "state"
   | "log"
   | "requests"
@@ -24,14 +24,14 @@ export type BackupDependencies = Pick<BackupSource, "departures"> &
   Readonly<{ create: ((source: BackupSource) => MemberBackup) | undefined }>;
 
 /**
- * Connects continuous backup to the kernel and to the other members. The daemon loads the backup's implementation and
+ * Connects continuous backup to the core and to the other members. The daemon loads the backup's implementation and
  * passes it as `create`. `departures` records the entries that were applied as by an older etcd release.
  */
 export function openBackupFeature(
-  kernel: Kernel,
+  core: Core,
   { create, departures }: BackupDependencies,
 ): Feature<keyof typeof backupRpcs> & Readonly<{ backup: MemberBackup | undefined }> {
-  const { state, log, leadership, applyMonitor, memberConditions, peerRequests, otherMembers } = kernel;
+  const { state, log, leadership, applyMonitor, memberConditions, peerRequests, otherMembers } = core;
   const sendPeerRequest = async (member: MemberId, request: Uint8Array): Promise<Uint8Array | undefined> => {
     const [found] = await otherMembers.requestAll(
       PeerRequestKind.backup,
@@ -44,13 +44,13 @@ export function openBackupFeature(
   const backup = create?.({
     state,
     log,
-    copies: kernel.storeInternals,
+    copies: core.storeInternals,
     departures,
     leadership,
     catchUp: () => applyMonitor.catchUp(),
     sendPeerRequest,
-    tracer: kernel.ports.tracer,
-    onCorruption: kernel.ports.onCorruption,
+    tracer: core.ports.tracer,
+    onCorruption: core.ports.onCorruption,
   });
   if (backup !== undefined) {
     peerRequests.register(PeerRequestKind.backup, async (request) => backup.handlePeerRequest(request));
@@ -68,10 +68,10 @@ export function openBackupFeature(
   return {
     backup,
     routes: routesOf(backupRpcs, {
-      status: unaryHandler(kernel, BackupResponse, status),
+      status: unaryHandler(core, BackupResponse, status),
       now: (call) => {
-        kernel.requests.waits?.begin(call.serial, "core.wait-backup");
-        unaryHandler(kernel, BackupResponse, backUpNow)(call);
+        core.requests.waits?.begin(call.serial, "core.wait-backup");
+        unaryHandler(core, BackupResponse, backUpNow)(call);
       },
     }),
     start: () => backup?.start(),

@@ -1,7 +1,7 @@
 // Serves `Diagnose`. Every member reports its condition, a snapshot of its health figures. The conditions are turned
 // into findings, each one problem with a severity and advice. Findings are then grouped into causes and their symptoms,
 // and the cluster's reactions, such as a leader change, are attached to the causes.
-import type { KernelView } from "@quorate/core";
+import type { CoreView } from "@quorate/core";
 import type { RpcResult } from "@quorate/core/contract";
 import { AlarmType, type DiagnoseRequest, DiagnoseResponse, TracesRequest } from "@quorate/proto";
 import type { Finding, MemberCondition } from "@quorate/proto/internal";
@@ -23,7 +23,7 @@ export type MoreFindings = (members: readonly MemberCondition[]) => Promise<Find
  * client got from other endpoints, which stand in for the members that this one cannot reach.
  */
 export async function diagnose(
-  { state, leadership, memberConditions, options, ports }: KernelView<"state" | "leadership" | "memberConditions">,
+  { state, leadership, memberConditions, options, ports }: CoreView<"state" | "leadership" | "memberConditions">,
   { relayed }: DiagnoseRequest,
   traces: TracesHandler,
   moreFindings: MoreFindings,

@@ -1,4 +1,4 @@
-import type { KernelView } from "@quorate/core";
+import type { CoreView } from "@quorate/core";
 import { type ChangeRecorder, type Feature, routesOf, unaryHandler } from "@quorate/core/contract";
 import { ChangesResponse, DiagnoseResponse, TraceResponse, TracesResponse } from "@quorate/proto";
 import { ChangesHandler } from "./changes-handler.js";
@@ -12,7 +12,7 @@ import { diagnosisRpcs } from "./rpcs.js";
 import { slowClientOf } from "./slow-clients.js";
 import { TracesHandler } from "./traces-handler.js";
 
-type Kernel = KernelView<
+type Core = CoreView<
   | "state"
   | "raft"
   | "log"
@@ -33,35 +33,33 @@ type Kernel = KernelView<
  * returns the problems that other features add to a diagnosis.
  */
 export function openDiagnosis(
-  kernel: Kernel,
+  core: Core,
   moreFindings: MoreFindings,
 ): Feature<keyof typeof diagnosisRpcs> & Readonly<{ traces: RequestTraces; changes: ChangeRecorder }> {
-  const { options, ports } = kernel;
-  const traces = new RequestTraces(kernel, options.limits, ports);
-  const tracesHandler = new TracesHandler({ ...kernel, traces });
+  const { options, ports } = core;
+  const traces = new RequestTraces(core, options.limits, ports);
+  const tracesHandler = new TracesHandler({ ...core, traces });
   const metadata = new RevisionMetadataTable();
   const metadataStore = new RevisionMetadataStore(metadata, ports);
-  const changesHandler = new ChangesHandler({ ...kernel, metadata, metadataStore }, ports);
+  const changesHandler = new ChangesHandler({ ...core, metadata, metadataStore }, ports);
   // A member's condition is the status report that it contributes to a diagnosis.
-  kernel.memberConditions.include(() => ({
-    ...slowClientOf(kernel.state.mvcc, ports.clock.monotonicMs()),
+  core.memberConditions.include(() => ({
+    ...slowClientOf(core.state.mvcc, ports.clock.monotonicMs()),
     ...ports.processCondition?.(),
     service: {
-      cause: kernel.availability.service.cause,
-      leaderChanges: [...kernel.memberConditions.leaderHistory.changes],
+      cause: core.availability.service.cause,
+      leaderChanges: [...core.memberConditions.leaderHistory.changes],
     },
     expiringCertificates: selectExpiring(ports.certificates?.() ?? [], ports.clock.wallMs()),
   }));
   return {
     traces,
-    changes: new RevisionMetadataRecorder({ metadata, applyMonitor: kernel.applyMonitor }, ports),
+    changes: new RevisionMetadataRecorder({ metadata, applyMonitor: core.applyMonitor }, ports),
     routes: routesOf(diagnosisRpcs, {
-      traces: unaryHandler(kernel, TracesResponse, (request) => tracesHandler.list(request)),
-      trace: unaryHandler(kernel, TraceResponse, (request, trace) => tracesHandler.show(request, trace)),
-      changes: unaryHandler(kernel, ChangesResponse, (request) => changesHandler.handle(request)),
-      diagnose: unaryHandler(kernel, DiagnoseResponse, (request) =>
-        diagnose(kernel, request, tracesHandler, moreFindings),
-      ),
+      traces: unaryHandler(core, TracesResponse, (request) => tracesHandler.list(request)),
+      trace: unaryHandler(core, TraceResponse, (request, trace) => tracesHandler.show(request, trace)),
+      changes: unaryHandler(core, ChangesResponse, (request) => changesHandler.handle(request)),
+      diagnose: unaryHandler(core, DiagnoseResponse, (request) => diagnose(core, request, tracesHandler, moreFindings)),
     }),
     start: () => metadataStore.start(),
     stop() {

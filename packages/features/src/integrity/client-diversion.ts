@@ -1,9 +1,9 @@
 import type { Timer } from "@quorate/common";
-import type { KernelView } from "@quorate/core";
+import type { CoreView } from "@quorate/core";
 import { electionTimeoutMs } from "@quorate/core/contract";
 import { hasApplyingVoter } from "./repair-preconditions.js";
 
-type Kernel = KernelView<"state" | "otherMembers" | "progress">;
+type Core = CoreView<"state" | "otherMembers" | "progress">;
 
 /** Closes the connections of gRPC clients and refuses new ones, or accepts them again. HTTP/1.1 is still served. */
 export type DivertClients = (isDiverted: boolean) => void;
@@ -14,14 +14,14 @@ export type DivertClients = (isDiverted: boolean) => void;
  * silent. Clients are diverted only while another voter applies entries.
  */
 export class ClientDiversion {
-  readonly #kernel: Kernel;
+  readonly #core: Core;
   readonly #divert: DivertClients | undefined;
   #timer: Timer | undefined;
   #isDiverted = false;
   #isStopped = false;
 
-  constructor(kernel: Kernel, divert: DivertClients | undefined) {
-    this.#kernel = kernel;
+  constructor(core: Core, divert: DivertClients | undefined) {
+    this.#core = core;
     this.#divert = divert;
   }
 
@@ -40,16 +40,16 @@ export class ClientDiversion {
 
   #scheduleCheck(): void {
     if (this.#isStopped || this.#divert === undefined) return;
-    const { options, ports } = this.#kernel;
+    const { options, ports } = this.#core;
     this.#timer = ports.clock.after(electionTimeoutMs(options.raft), async () => {
-      const isDiverted = await hasApplyingVoter(this.#kernel);
+      const isDiverted = await hasApplyingVoter(this.#core);
       if (isDiverted !== this.#isDiverted && !this.#isStopped) this.#setDiverted(isDiverted);
       this.#scheduleCheck();
     });
   }
 
   #setDiverted(isDiverted: boolean): void {
-    const { logger } = this.#kernel.ports;
+    const { logger } = this.#core.ports;
     this.#isDiverted = isDiverted;
     if (isDiverted) {
       const advice = 'Run "quoratectl diagnose" and "quoratectl member repair" with the endpoint of another member.';

@@ -1,6 +1,6 @@
 import { assert, type MemberId } from "@quorate/common";
 import { formatGoBytes } from "@quorate/common/internal";
-import type { KernelView } from "@quorate/core";
+import type { CoreView } from "@quorate/core";
 import { PeerRequestKind } from "@quorate/core/peers";
 import type { Backup } from "@quorate/mvcc";
 import { isCorruptionError } from "@quorate/mvcc/internal";
@@ -9,7 +9,7 @@ import { loadConfState } from "@quorate/state-machine";
 import type { CorruptionHandler } from "./corruption-handler.js";
 import { decodeCopyRequest, encodeCopyHeader, describeObstacle } from "./repair-protocol.js";
 
-type Kernel = KernelView<"state" | "raft" | "peerRequests" | "storeInternals">;
+type Core = CoreView<"state" | "raft" | "peerRequests" | "storeInternals">;
 
 const chunkBytes = 1_048_576;
 const emptyPayload = new Uint8Array(0);
@@ -19,23 +19,23 @@ const emptyPayload = new Uint8Array(0);
  * neither leadership nor a quorum, because the database holds only committed entries.
  */
 export class CopySource {
-  readonly #kernel: Kernel;
+  readonly #core: Core;
   readonly #corruptionHandler: CorruptionHandler;
   readonly #stopping = new AbortController();
   /** At most one transfer for each member. A failed one is kept until the failure has been reported to that member. */
   readonly #transfers = new Map<MemberId, { failure?: string }>();
 
-  constructor(kernel: Kernel, corruptionHandler: CorruptionHandler) {
-    this.#kernel = kernel;
+  constructor(core: Core, corruptionHandler: CorruptionHandler) {
+    this.#core = core;
     this.#corruptionHandler = corruptionHandler;
-    kernel.peerRequests.register(PeerRequestKind.repairOffer, async (_, from) => {
+    core.peerRequests.register(PeerRequestKind.repairOffer, async (_, from) => {
       this.#assertCanProvideCopy(from);
-      await kernel.storeInternals
+      await core.storeInternals
         .checkSpaceForPeer()
         .catch((error) => Promise.reject(new Error(describeObstacle(error))));
       return emptyPayload;
     });
-    kernel.peerRequests.register(PeerRequestKind.repairCopy, async (payload, from) =>
+    core.peerRequests.register(PeerRequestKind.repairCopy, async (payload, from) =>
       this.#handleCopyRequest(from, decodeCopyRequest(payload)),
     );
   }
@@ -46,7 +46,7 @@ export class CopySource {
 
   /** @throws Error with the reason why this member cannot provide a copy. */
   #assertCanProvideCopy(to: MemberId): void {
-    const { member, membership, alarms, compatibility } = this.#kernel.state;
+    const { member, membership, alarms, compatibility } = this.#core.state;
     if (this.#corruptionHandler.isCorrupt) throw new Error("its database is corrupt");
     if (compatibility.isMigrating) throw new Error("its migration from etcd is not finished");
     if (membership.get(to) === undefined) throw new Error("it does not know this member");
@@ -62,7 +62,7 @@ export class CopySource {
     }
     if (existing !== undefined) return emptyPayload;
     this.#assertCanProvideCopy(to);
-    const { index } = this.#kernel.state.mvcc.applied;
+    const { index } = this.#core.state.mvcc.applied;
     if (index < indexMin) throw new Error(`it has applied entry ${index}, and entry ${indexMin} is needed`);
     const transfer: { failure?: string } = {};
     this.#transfers.set(to, transfer);
@@ -72,7 +72,7 @@ export class CopySource {
         transfer.failure = describeObstacle(error);
         if (this.#stopping.signal.aborted) return;
         const fields = { "remote-peer-id": to.toString(16), error: transfer.failure };
-        this.#kernel.ports.logger.warn("failed to send a copy of the database for a repair", fields);
+        this.#core.ports.logger.warn("failed to send a copy of the database for a repair", fields);
         if (isCorruptionError(error)) this.#corruptionHandler.onCorruption(error);
       },
     );
@@ -80,7 +80,7 @@ export class CopySource {
   }
 
   async #send(to: MemberId): Promise<void> {
-    const { storeInternals } = this.#kernel;
+    const { storeInternals } = this.#core;
     const { signal } = this.#stopping;
     // The receiver may delete its own database to free space as soon as the transfer begins. So check first that there
     // is space for the fallback below, which copies the database file.
@@ -96,7 +96,7 @@ export class CopySource {
   }
 
   async #transfer(to: MemberId, copy: Backup): Promise<"delivered" | "unreadable" | "failed"> {
-    const { raft, ports } = this.#kernel;
+    const { raft, ports } = this.#core;
     const { network, random, logger } = ports;
     assert(network !== undefined, "a member that is asked has a network");
     const { applied, sizeBytes } = copy;

@@ -1,6 +1,6 @@
 import type { Timer } from "@quorate/common";
 import { productVersion } from "@quorate/common/internal";
-import type { KernelView } from "@quorate/core";
+import type { CoreView } from "@quorate/core";
 import { electionTimeoutMs, listedVoters, toleratesFailure } from "@quorate/core/contract";
 import { isInconsistent, isProbableBug, MvccError } from "@quorate/mvcc";
 import { isCorruptionError, isMountPoint } from "@quorate/mvcc/internal";
@@ -13,7 +13,7 @@ import { outvotedReasonPrefix } from "./peer-comparison.js";
 import { type OutagePolicy, findSources, isNeededByCluster, isSoleVoter } from "./repair-preconditions.js";
 import { checkWal } from "./wal-scrub.js";
 
-type Kernel = KernelView<
+type Core = CoreView<
   "state" | "witness" | "progress" | "leadership" | "otherMembers" | "walDirectory" | "disk" | "files" | "pacing"
 >;
 
@@ -56,7 +56,7 @@ export function describeCorruption(error: Error): string {
 export class CorruptionHandler {
   /** The number of times that corruption has been detected. */
   detectionCount = 0;
-  readonly #kernel: Kernel;
+  readonly #core: Core;
   readonly #file: IntegrityFile;
   readonly #restart: Restart | undefined;
   readonly #diversion: ClientDiversion;
@@ -76,16 +76,16 @@ export class CorruptionHandler {
   #loggedObstacle: string | undefined;
   #isWalIncomplete = false;
 
-  constructor(kernel: Kernel, file: IntegrityFile, { restart, divertClients }: CorruptionHandlerPorts) {
-    this.#kernel = kernel;
+  constructor(core: Core, file: IntegrityFile, { restart, divertClients }: CorruptionHandlerPorts) {
+    this.#core = core;
     this.#file = file;
     this.#restart = restart;
-    this.#diversion = new ClientDiversion(kernel, divertClients);
-    const path = kernel.options.databasePath;
+    this.#diversion = new ClientDiversion(core, divertClients);
+    const path = core.options.databasePath;
     this.#isFileMounted = isMountPoint(path);
     if (this.#isFileMounted) {
       const advice = "Mount the data directory instead.";
-      kernel.ports.logger.warn("the database file is a mount point, so no repair or snapshot can replace it", {
+      core.ports.logger.warn("the database file is a mount point, so no repair or snapshot can replace it", {
         path,
         advice,
       });
@@ -97,7 +97,7 @@ export class CorruptionHandler {
    * other members'.
    */
   start(): void {
-    const { files, options } = this.#kernel;
+    const { files, options } = this.#core;
     const reason = readCorruptionMarker(files)?.reason;
     if (reason === undefined) return;
     this.#haltAndRepair(
@@ -115,7 +115,7 @@ export class CorruptionHandler {
     return {
       corruption: this.#corruption === undefined ? "" : describeCorruption(this.#corruption),
       probableBug: this.#probableBug ?? "",
-      halted: this.#kernel.progress.halt !== undefined,
+      halted: this.#core.progress.halt !== undefined,
       repairState: this.#restartCause !== undefined || this.#pendingLeaveChecks > 0 ? "restarting" : "",
     };
   }
@@ -132,7 +132,7 @@ export class CorruptionHandler {
    */
   onCorruption(error: Error, { halts: haltsApply } = { halts: false }): void {
     // A halted member rejects requests with the error that halted it, which is not a new detection.
-    if (error instanceof MvccError && error.fault === this.#kernel.progress.halt?.fault) return;
+    if (error instanceof MvccError && error.fault === this.#core.progress.halt?.fault) return;
     this.detectionCount++;
     const isBug = isProbableBug(error) || this.#hasSurvivedRepair(error);
     if (isBug) this.#reportBug(error);
@@ -149,7 +149,7 @@ export class CorruptionHandler {
   onScrubPassed(detectionCount: number): void {
     if (
       detectionCount !== this.detectionCount ||
-      this.#kernel.progress.halt !== undefined ||
+      this.#core.progress.halt !== undefined ||
       this.#restartCause !== undefined
     )
       return;
@@ -164,7 +164,7 @@ export class CorruptionHandler {
   onStoreFailure(error: Error): boolean {
     const isLeaving = this.#restartCause !== undefined || this.#stopping.signal.aborted;
     if (!isCorruptionError(error) || isProbableBug(error) || isLeaving) return false;
-    if (this.#repairObstacle() !== undefined || isSoleVoter(this.#kernel)) return false;
+    if (this.#repairObstacle() !== undefined || isSoleVoter(this.#core)) return false;
     this.#haltAndRepair(error);
     return true;
   }
@@ -195,14 +195,14 @@ export class CorruptionHandler {
   async requestRepair(): Promise<void> {
     const obstacle = this.#repairObstacle();
     if (obstacle !== undefined) throw new Error(obstacle);
-    const { sources, rejectionReasons } = await findSources(this.#kernel);
+    const { sources, rejectionReasons } = await findSources(this.#core);
     if (sources.length === 0) throw new Error(`no other member can provide a copy (${rejectionReasons})`);
     const mayLeave = await this.#mayLeave(this.#acceptsOutage() ? "outage-accepted" : "keeps-quorum");
     if (this.#restartCause !== undefined) return;
     if (!mayLeave) {
       const state = this.isCorrupt ? "" : "its data is not known to be corrupt, and ";
       const why =
-        sources.length < this.#kernel.otherMembers.ids.length
+        sources.length < this.#core.otherMembers.ids.length
           ? rejectionReasons
           : "another member is stopping or repairing; repair one at a time";
       throw new Error(`${state}the quorum depends on it (${why})`);
@@ -211,7 +211,7 @@ export class CorruptionHandler {
     if (!(await this.#writeMarker(cause, { isRequested: true })))
       throw new Error("its data directory cannot be written");
     // Delay the restart, so that the response is sent first.
-    this.#kernel.ports.clock.after(this.#kernel.options.raft.heartbeatMs, () => this.#handOverAndRestart(cause));
+    this.#core.ports.clock.after(this.#core.options.raft.heartbeatMs, () => this.#handOverAndRestart(cause));
   }
 
   /**
@@ -221,7 +221,7 @@ export class CorruptionHandler {
    */
   async #mayLeave(departure: OutagePolicy): Promise<boolean> {
     this.#pendingLeaveChecks++;
-    const isKept = await isNeededByCluster(this.#kernel, departure);
+    const isKept = await isNeededByCluster(this.#core, departure);
     this.#pendingLeaveChecks--;
     return !isKept;
   }
@@ -231,7 +231,7 @@ export class CorruptionHandler {
    * off, or if the cluster is too small to tolerate any failure.
    */
   #acceptsOutage(): boolean {
-    const { state, options } = this.#kernel;
+    const { state, options } = this.#core;
     const isCorrupt =
       this.isCorrupt ||
       state.alarms.list(AlarmType.CORRUPT).some(({ memberID }) => memberID === state.member || memberID === 0n);
@@ -259,14 +259,14 @@ export class CorruptionHandler {
   }
 
   #report(error: Error): void {
-    const { options, ports } = this.#kernel;
+    const { options, ports } = this.#core;
     this.#corruption ??= error;
     ports.logger.error("the database is corrupt", { path: options.databasePath, error: describeCorruption(error) });
   }
 
   #reportBug(error: Error): void {
     if (this.#probableBug !== undefined) return;
-    const { options, ports } = this.#kernel;
+    const { options, ports } = this.#core;
     this.#probableBug = isProbableBug(error)
       ? describeCorruption(error)
       : `${describeCorruption(error)}, again right after a repair`;
@@ -275,7 +275,7 @@ export class CorruptionHandler {
   }
 
   #halt(error: Error, { refusesReads: rejectsReads }: { refusesReads: boolean }): void {
-    const { progress, files, options, ports } = this.#kernel;
+    const { progress, files, options, ports } = this.#core;
     if (progress.halt?.rejectsReads === true || (progress.halt !== undefined && !rejectsReads)) return;
     const reason = describeCorruption(error);
     progress.halt = { fault: { code: "mvcc/corrupt", path: options.databasePath, reason }, rejectsReads };
@@ -290,7 +290,7 @@ export class CorruptionHandler {
   #considerRepair(): void {
     if (this.#isRepairAttemptPending || this.#stopping.signal.aborted) return;
     this.#isRepairAttemptPending = true;
-    const { options, ports } = this.#kernel;
+    const { options, ports } = this.#core;
     void this.#tryRepair().then((obstacle) => {
       if (this.#stopping.signal.aborted) return;
       if (obstacle !== undefined) this.#logObstacle(obstacle);
@@ -309,13 +309,13 @@ export class CorruptionHandler {
     const obstacle = this.#autoRepairObstacle();
     if (obstacle !== undefined) return obstacle;
     // A restart of the only voter stops the cluster. That is acceptable only if its own WAL suffices for the repair.
-    const isAlone = isSoleVoter(this.#kernel);
-    if (isAlone && this.#file.isAtRepairLimit(this.#kernel.options)) return "it has been repaired too often";
+    const isAlone = isSoleVoter(this.#core);
+    if (isAlone && this.#file.isAtRepairLimit(this.#core.options)) return "it has been repaired too often";
     const canRepairFromWal = isAlone && (await this.#hasCompleteWal());
     if (!canRepairFromWal) {
-      if (await isNeededByCluster(this.#kernel, "keeps-quorum"))
+      if (await isNeededByCluster(this.#core, "keeps-quorum"))
         return isAlone ? "it is the only voter, and its WAL is too short" : quorumObstacle;
-      const { sources, rejectionReasons } = await findSources(this.#kernel);
+      const { sources, rejectionReasons } = await findSources(this.#core);
       const hasSource = sources.length > 0 || (await this.#hasCompleteWal());
       if (!hasSource) return `no other member can provide a copy (${rejectionReasons})`;
     }
@@ -328,7 +328,7 @@ export class CorruptionHandler {
   #logObstacle(obstacle: string): void {
     if (this.#corruption === undefined || obstacle === this.#loggedObstacle) return;
     this.#loggedObstacle = obstacle;
-    const { options, state, otherMembers, ports } = this.#kernel;
+    const { options, state, otherMembers, ports } = this.#core;
     const repair = otherMembers.ids.length > 0 ? `Run "quoratectl member repair ${state.member.toString(16)}". ` : "";
     ports.logger.error("the database is not repaired automatically; requests for corrupt records fail", {
       path: options.databasePath,
@@ -340,7 +340,7 @@ export class CorruptionHandler {
 
   /** Why this member cannot be repaired at all, or undefined if it can. */
   #repairObstacle(): string | undefined {
-    const { state } = this.#kernel;
+    const { state } = this.#core;
     if (this.#restart === undefined) return "it cannot restart itself on this system";
     if (state.compatibility.isMigrating) return "its migration from etcd is not finished";
     if (this.#isFileMounted) return "its database file is a mount point, which a copy cannot replace";
@@ -348,7 +348,7 @@ export class CorruptionHandler {
   }
 
   #autoRepairObstacle(): string | undefined {
-    return this.#kernel.options.integrity?.isAutoRepairOn === true ? this.#repairObstacle() : "--auto-repair is off";
+    return this.#core.options.integrity?.isAutoRepairOn === true ? this.#repairObstacle() : "--auto-repair is off";
   }
 
   /** @returns false if the marker file could not be written. */
@@ -356,12 +356,12 @@ export class CorruptionHandler {
     if (!(await this.#writeMarker(cause, { isRequested: false }))) return false;
     await this.#file.update({ isUnrepaired: true });
     // Restart in a later event loop iteration: the call that hit the corruption may still have to send its error.
-    this.#kernel.ports.turn(() => this.#handOverAndRestart(cause));
+    this.#core.ports.turn(() => this.#handOverAndRestart(cause));
     return true;
   }
 
   async #writeMarker(cause: Error, { isRequested }: { isRequested: boolean }): Promise<boolean> {
-    const { state, files, options } = this.#kernel;
+    const { state, files, options } = this.#core;
     const otherMembers = state.membership.known().filter(({ id }) => id !== state.member);
     const peers = otherMembers.map(({ id, peerURLs }) => ({ member: id, urls: peerURLs }));
     this.#restartCause = cause;
@@ -382,19 +382,19 @@ export class CorruptionHandler {
       }));
     if (isWritten) return true;
     this.#restartCause = undefined;
-    if (this.#failure !== undefined) this.#kernel.ports.fatal(this.#failure);
+    if (this.#failure !== undefined) this.#core.ports.fatal(this.#failure);
     return false;
   }
 
   #handOverAndRestart(cause: Error): void {
-    const { leadership, ports } = this.#kernel;
+    const { leadership, ports } = this.#core;
     ports.logger.warn("restarting to repair the database", { reason: describeCorruption(cause) });
     void leadership.transferBeforeStop().then(() => this.#restart?.(cause));
   }
 
   /** True if the WAL is intact from its first entry. A negative result is permanent, so it is cached. */
   async #hasCompleteWal(): Promise<boolean> {
-    this.#isWalIncomplete ||= !(await checkWal(this.#kernel, this.#stopping.signal).catch(() => false));
+    this.#isWalIncomplete ||= !(await checkWal(this.#core, this.#stopping.signal).catch(() => false));
     return !this.#isWalIncomplete;
   }
 }

@@ -1,5 +1,5 @@
 import type { MemberId } from "@quorate/common";
-import type { KernelView } from "@quorate/core";
+import type { CoreView } from "@quorate/core";
 import { type Feature, routesOf, type RpcResult, unaryHandler } from "@quorate/core/contract";
 import { encodePeerRequest, PeerRequestKind } from "@quorate/core/peers";
 import { IntegrityResponse } from "@quorate/proto";
@@ -12,7 +12,7 @@ import { describeObstacle } from "./repair-protocol.js";
 import { integrityRpcs } from "./rpcs.js";
 import { Scrubber } from "./scrubber.js";
 
-type Kernel = KernelView<
+type Core = CoreView<
   | "state"
   | "progress"
   | "witness"
@@ -46,14 +46,14 @@ const repairRequestTimeoutMs = 3000;
  * database copies for peers that repair themselves by replacing their own.
  */
 export function openIntegrity(
-  kernel: Kernel,
+  core: Core,
   { restart, divertClients, checkpointLog }: IntegrityDependencies,
 ): Feature<keyof typeof integrityRpcs> & Integrity {
-  const { state, memberConditions, peerRequests, otherMembers, ports } = kernel;
-  const file = new IntegrityFile(kernel.files, ports);
-  const corruptionHandler = new CorruptionHandler(kernel, file, { restart, divertClients });
-  const scrubber = new Scrubber(kernel, { file, corruptionHandler, peers: new PeerComparison(kernel), checkpointLog });
-  const source = new CopySource(kernel, corruptionHandler);
+  const { state, memberConditions, peerRequests, otherMembers, ports } = core;
+  const file = new IntegrityFile(core.files, ports);
+  const corruptionHandler = new CorruptionHandler(core, file, { restart, divertClients });
+  const scrubber = new Scrubber(core, { file, corruptionHandler, peers: new PeerComparison(core), checkpointLog });
+  const source = new CopySource(core, corruptionHandler);
   // A condition is a member's status report, of which this is the part on scrubs, corruption and repairs.
   const condition = (): IntegrityCondition =>
     IntegrityCondition.create({
@@ -90,13 +90,13 @@ export function openIntegrity(
     corruptionHandler,
     condition,
     routes: routesOf(integrityRpcs, {
-      status: unaryHandler(kernel, IntegrityResponse, status),
-      scrub: unaryHandler(kernel, IntegrityResponse, async (_, trace) => {
+      status: unaryHandler(core, IntegrityResponse, status),
+      scrub: unaryHandler(core, IntegrityResponse, async (_, trace) => {
         const before = memberConditions.own();
         scrubber.run(trace);
         return { response: { members: [before] } };
       }),
-      repair: unaryHandler(kernel, IntegrityResponse, ({ memberId }) => repair(memberId as MemberId)),
+      repair: unaryHandler(core, IntegrityResponse, ({ memberId }) => repair(memberId as MemberId)),
     }),
     start() {
       corruptionHandler.start();

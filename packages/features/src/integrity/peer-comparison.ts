@@ -1,6 +1,6 @@
 import { crc32 } from "node:zlib";
 import type { MemberId, Revision } from "@quorate/common";
-import type { KernelView } from "@quorate/core";
+import type { CoreView } from "@quorate/core";
 import { isMajorityOfCopies } from "@quorate/core/contract";
 import { compareHashes, ownHash, peerHashes, PeerRequestKind } from "@quorate/core/peers";
 import { type ComparedPart, sideTablesWhere } from "@quorate/datadir/internal";
@@ -8,7 +8,7 @@ import { MvccError } from "@quorate/mvcc";
 import { AlarmType } from "@quorate/proto";
 import { loadAuth, loadLeases, type MemberState } from "@quorate/state-machine";
 
-type Kernel = KernelView<"state" | "peerRequests" | "otherMembers">;
+type Core = CoreView<"state" | "peerRequests" | "otherMembers">;
 
 /** A part of the state has had this digest after each entry from `since` to the member's applied index. */
 type Digest = Readonly<{ since: number; digest: number }>;
@@ -50,12 +50,12 @@ const parts: Readonly<Record<ComparedPart, (state: MemberState) => readonly unkn
  * were computed from a stale page.
  */
 export class PeerComparison {
-  readonly #kernel: Kernel;
+  readonly #core: Core;
 
-  constructor(kernel: Kernel) {
-    this.#kernel = kernel;
-    kernel.peerRequests.register(PeerRequestKind.stateDigests, async () =>
-      Buffer.from(JSON.stringify(digestsOf(kernel.state))),
+  constructor(core: Core) {
+    this.#core = core;
+    core.peerRequests.register(PeerRequestKind.stateDigests, async () =>
+      Buffer.from(JSON.stringify(digestsOf(core.state))),
     );
   }
 
@@ -74,13 +74,13 @@ export class PeerComparison {
     throw new MvccError({
       code: "mvcc/corrupt",
       kind: "inconsistent",
-      path: this.#kernel.options.databasePath,
+      path: this.#core.options.databasePath,
       reason,
     });
   }
 
   async #findDifference(): Promise<Difference | undefined> {
-    const { state, otherMembers, ports } = this.#kernel;
+    const { state, otherMembers, ports } = this.#core;
     const replicaCount = state.membership.list().length;
     let undecided: Difference | undefined;
     for (const { partName, own, peers } of await this.#compare()) {
@@ -106,7 +106,7 @@ export class PeerComparison {
   }
 
   async #compare(): Promise<Comparison[]> {
-    const { state, otherMembers } = this.#kernel;
+    const { state, otherMembers } = this.#core;
     if (otherMembers.ids.length === 0 || state.compatibility.isMigrating) return [];
     const decode = (bytes: Uint8Array): Digests => JSON.parse(Buffer.from(bytes).toString()) as Digests;
     const responses = await otherMembers.requestAll(

@@ -1,20 +1,18 @@
 // The checks that a running member makes before it restarts for a repair: whether a peer can provide a copy of the
 // database, and whether the cluster can do without the member meanwhile.
 import type { MemberId } from "@quorate/common";
-import type { KernelView } from "@quorate/core";
+import type { CoreView } from "@quorate/core";
 import { isLeaving, isQuorum, listedVoters } from "@quorate/core/contract";
 import { PeerRequestKind } from "@quorate/core/peers";
 import { type IntegrityCondition, MemberCondition } from "@quorate/proto/internal";
 import { describeObstacle } from "./repair-protocol.js";
 
-type Kernel = KernelView<"state" | "otherMembers" | "progress">;
+type Core = CoreView<"state" | "otherMembers" | "progress">;
 
 const emptyPayload = new Uint8Array(0);
 
 /** The members that offer a copy of their database, and why each of the others does not. */
-export async function findSources({
-  otherMembers,
-}: Kernel): Promise<{ sources: MemberId[]; rejectionReasons: string }> {
+export async function findSources({ otherMembers }: Core): Promise<{ sources: MemberId[]; rejectionReasons: string }> {
   const rejectionReasons: string[] = [];
   const onFailure = (member: MemberId, error: unknown): void => {
     rejectionReasons.push(`${otherMembers.nameOf(member)}: ${describeObstacle(error)}`);
@@ -31,7 +29,7 @@ export async function findSources({
   };
 }
 
-export function isSoleVoter({ state }: Kernel): boolean {
+export function isSoleVoter({ state }: Core): boolean {
   return state.membership.voters().every(({ id }) => id === state.member);
 }
 
@@ -43,18 +41,18 @@ export type OutagePolicy = "keeps-quorum" | "outage-accepted";
  * reports its own before it queries the others, so of two that try at once, at least one sees the other.
  */
 export async function isNeededByCluster(
-  kernel: Kernel & KernelView<"witness">,
+  core: Core & CoreView<"witness">,
   outagePolicy: OutagePolicy,
 ): Promise<boolean> {
-  const { state, progress } = kernel;
+  const { state, progress } = core;
   const voters = listedVoters(state.membership.list());
   // A halted member has stopped applying entries. Once its log is full it stores none either, until it is repaired, so
   // staying cannot help the quorum.
   if (!voters.ids.includes(state.member) || progress.isHaltedAndFull) return false;
   // The witness is an object store that records which of two voters have all acknowledged writes. If it names only this
   // member, the peer may lack committed entries, and so could neither continue alone nor provide a recent enough copy.
-  if (voters.ids.length > 1 && kernel.witness.policyFacts?.namesOnlySelf === true) return true;
-  const present = await availableVoters(kernel);
+  if (voters.ids.length > 1 && core.witness.policyFacts?.namesOnlySelf === true) return true;
+  const present = await availableVoters(core);
   if (isQuorum(voters, [...present.keys()])) return false;
   // At least one other voter must be available to provide the copy.
   if (outagePolicy === "outage-accepted") return present.size === 0 && voters.ids.length > 1;
@@ -63,15 +61,12 @@ export async function isNeededByCluster(
 }
 
 /** True when another voter runs and applies entries. */
-export async function hasApplyingVoter(kernel: Kernel): Promise<boolean> {
-  return [...(await availableVoters(kernel)).values()].some(isApplying);
+export async function hasApplyingVoter(core: Core): Promise<boolean> {
+  return [...(await availableVoters(core)).values()].some(isApplying);
 }
 
 /** The integrity status of each other voter that responds and is neither stopping nor leaving for a repair. */
-async function availableVoters({
-  state,
-  otherMembers,
-}: Kernel): Promise<Map<MemberId, IntegrityCondition | undefined>> {
+async function availableVoters({ state, otherMembers }: Core): Promise<Map<MemberId, IntegrityCondition | undefined>> {
   const members = state.membership.voters().flatMap(({ id }) => (id === state.member ? [] : [id]));
   const responses = await otherMembers.requestAll(PeerRequestKind.condition, emptyPayload, MemberCondition, {
     members,

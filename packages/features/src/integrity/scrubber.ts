@@ -1,6 +1,6 @@
 import type { SpanContext, Timer } from "@quorate/common";
 import { formatGoDuration } from "@quorate/common/internal";
-import type { KernelView } from "@quorate/core";
+import type { CoreView } from "@quorate/core";
 import { startChildSpan } from "@quorate/core/tracing";
 import type { ScrubResult } from "@quorate/mvcc";
 import { isCorruptionError } from "@quorate/mvcc/internal";
@@ -11,7 +11,7 @@ import type { IntegrityFile } from "./integrity-file.js";
 import type { PeerComparison } from "./peer-comparison.js";
 import { checkWal } from "./wal-scrub.js";
 
-type Kernel = KernelView<"state" | "wal" | "walDirectory" | "disk" | "pacing">;
+type Core = CoreView<"state" | "wal" | "walDirectory" | "disk" | "pacing">;
 type Dependencies = Readonly<{
   /** Stores the scrub schedule and the history of repairs. */
   file: IntegrityFile;
@@ -32,7 +32,7 @@ const segmentRemovalAttempts = 60;
  * state with the other members.
  */
 export class Scrubber {
-  readonly #kernel: Kernel;
+  readonly #core: Core;
   readonly #dependencies: Dependencies;
   readonly #intervalMs: number;
   readonly #stopping = new AbortController();
@@ -46,15 +46,15 @@ export class Scrubber {
   /** Delays the retry of a failed scrub. The schedule on disk stays overdue, so a restart repeats the scrub sooner. */
   #retryAtMs = 0;
 
-  constructor(kernel: Kernel, dependencies: Dependencies) {
-    this.#kernel = kernel;
+  constructor(core: Core, dependencies: Dependencies) {
+    this.#core = core;
     this.#dependencies = dependencies;
-    this.#intervalMs = kernel.options.integrity?.scrubIntervalMs ?? 0;
+    this.#intervalMs = core.options.integrity?.scrubIntervalMs ?? 0;
   }
 
   start(): void {
     if (this.#intervalMs === 0) return;
-    this.#timer = this.#kernel.ports.clock.after(Math.min(scheduleCheckIntervalMs, this.#intervalMs), () => {
+    this.#timer = this.#core.ports.clock.after(Math.min(scheduleCheckIntervalMs, this.#intervalMs), () => {
       if (this.#isDue()) this.run();
       this.start();
     });
@@ -88,7 +88,7 @@ export class Scrubber {
   }
 
   #isDue(): boolean {
-    const { clock, random } = this.#kernel.ports;
+    const { clock, random } = this.#core.ports;
     const { file } = this.#dependencies;
     const [nowMs, { scheduledFromMs }] = [clock.wallMs(), file.contents];
     if (scheduledFromMs !== undefined && scheduledFromMs <= nowMs) {
@@ -100,7 +100,7 @@ export class Scrubber {
   }
 
   async #scrub(trace: SpanContext | undefined): Promise<void> {
-    const { clock, logger, tracer } = this.#kernel.ports;
+    const { clock, logger, tracer } = this.#core.ports;
     const { signal } = this.#stopping;
     const span = startChildSpan(tracer, "core.scrub", trace) ?? tracer?.startSpan("core.scrub", { root: true });
     const [startMs, beganAtMs] = [clock.monotonicMs(), clock.wallMs()];
@@ -142,7 +142,7 @@ export class Scrubber {
     };
     for (let attempt = 1; ; attempt++) {
       try {
-        return await this.#kernel.state.mvcc.scrub({ signal, onProgress });
+        return await this.#core.state.mvcc.scrub({ signal, onProgress });
       } catch (error) {
         if ((error as { code?: unknown }).code !== "mvcc/copy-cancelled" || attempt === scrubAttempts) throw error;
       }
@@ -150,9 +150,9 @@ export class Scrubber {
   }
 
   async #scrubWal(): Promise<void> {
-    const { options, ports } = this.#kernel;
+    const { options, ports } = this.#core;
     try {
-      await checkWal(this.#kernel, this.#stopping.signal);
+      await checkWal(this.#core, this.#stopping.signal);
       this.#walCorruption = undefined;
     } catch (error) {
       if (!(error instanceof WalError && "file" in error.fault)) throw error;
@@ -171,7 +171,7 @@ export class Scrubber {
    * entries in memory, so it never has to read the segment. @returns whether the segment is gone.
    */
   async #removeCorruptSegment(segment: string): Promise<boolean> {
-    const { wal, disk, ports } = this.#kernel;
+    const { wal, disk, ports } = this.#core;
     wal.retireSegments();
     for (let attempt = 0; attempt < segmentRemovalAttempts && disk.exists(segment); attempt++) {
       await this.#dependencies.checkpointLog();

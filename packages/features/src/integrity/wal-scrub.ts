@@ -1,4 +1,4 @@
-import type { KernelView } from "@quorate/core";
+import type { CoreView } from "@quorate/core";
 import { checkSegments } from "@quorate/wal";
 
 /** Bytes that are verified without a pause. */
@@ -10,7 +10,7 @@ const sliceBytes = 1_048_576;
  * @throws WalError, the disk's errors, and the signal's reason.
  */
 export async function checkWal(
-  { walDirectory, disk, pacing, ports }: KernelView<"walDirectory" | "disk" | "pacing">,
+  { walDirectory, disk, pacing, ports }: CoreView<"walDirectory" | "disk" | "pacing">,
   signal?: AbortSignal,
 ): Promise<boolean> {
   // The generator yields the size of each verified batch, and returns whether the WAL is complete.

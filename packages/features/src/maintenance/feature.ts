@@ -1,4 +1,4 @@
-import type { KernelView } from "@quorate/core";
+import type { CoreView } from "@quorate/core";
 import { type Feature, routesOf } from "@quorate/core/contract";
 import { describeClient } from "@quorate/core/respond";
 import { ifSampled } from "@quorate/core/tracing";
@@ -10,7 +10,7 @@ import { OriginCheck, type OriginRecord } from "../origin/origin-check.js";
 import { OrphanedAlarms } from "./orphaned-alarms.js";
 import { maintenanceRpcs } from "./rpcs.js";
 
-type Kernel = KernelView<
+type Core = CoreView<
   | "state"
   | "files"
   | "log"
@@ -32,16 +32,16 @@ type Kernel = KernelView<
  * @param origin says whether the member's data came from a restored snapshot or an import from etcd.
  */
 export function openMaintenance(
-  kernel: Kernel,
+  core: Core,
   origin: OriginRecord,
 ): Feature<keyof typeof maintenanceRpcs> & Readonly<{ originCheck: OriginCheck; corruptionCheck: CorruptionCheck }> {
-  const { options, ports } = kernel;
-  const originCheck = new OriginCheck({ ...kernel, origin }, options, ports);
-  const orphanedAlarms = new OrphanedAlarms({ ...kernel, origin: origin.found }, ports);
-  const autoCompaction = new AutoCompaction(kernel, options, ports);
-  const corruptionCheck = new CorruptionCheck(kernel, options, ports);
-  const formats = new FormatUpgrade(kernel, options, ports);
-  const jobs = new MaintenanceJobs(kernel, options, ports);
+  const { options, ports } = core;
+  const originCheck = new OriginCheck({ ...core, origin }, options, ports);
+  const orphanedAlarms = new OrphanedAlarms({ ...core, origin: origin.found }, ports);
+  const autoCompaction = new AutoCompaction(core, options, ports);
+  const corruptionCheck = new CorruptionCheck(core, options, ports);
+  const formats = new FormatUpgrade(core, options, ports);
+  const jobs = new MaintenanceJobs(core, options, ports);
   return {
     originCheck,
     corruptionCheck,
@@ -51,7 +51,7 @@ export function openMaintenance(
       hashKv: ({ serial, request, trace }) => jobs.hashKv(serial, request.revision, ifSampled(trace)),
       defragment: ({ serial, trace }) => jobs.defragment(serial, ifSampled(trace)),
       snapshot: (call) =>
-        jobs.snapshot(call.serial, call.metadata ?? "etcd", describeClient(kernel.flows.of(call.caller)), call.trace),
+        jobs.snapshot(call.serial, call.metadata ?? "etcd", describeClient(core.flows.of(call.caller)), call.trace),
     }),
     start() {
       autoCompaction.start();

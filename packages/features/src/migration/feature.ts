@@ -1,5 +1,5 @@
 import type { LogIndex, MemberId, Wait, SpanContext } from "@quorate/common";
-import type { KernelView } from "@quorate/core";
+import type { CoreView } from "@quorate/core";
 import {
   type CoreOptions,
   type CorePorts,
@@ -20,7 +20,7 @@ import type { Entry } from "@quorate/raft";
 import { EtcdDeviationLog, type EtcdApplyOverrides } from "@quorate/state-machine";
 import { migrationRpcs } from "./rpcs.js";
 
-type Dependencies = KernelView<
+type Dependencies = CoreView<
   | "state"
   | "raft"
   | "log"

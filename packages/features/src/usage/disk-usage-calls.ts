@@ -1,12 +1,12 @@
 import type { SpanContext } from "@quorate/common";
-import type { KernelView } from "@quorate/core";
+import type { CoreView } from "@quorate/core";
 import type { RequestOwner } from "@quorate/core/contract";
 import { startChildSpan } from "@quorate/core/tracing";
 import { usageMessageOf } from "@quorate/datadir/internal";
 import { MvccError, type UsageQuery } from "@quorate/mvcc";
 import { type DiskUsageRequest, DiskUsageResponse } from "@quorate/proto";
 
-type Kernel = KernelView<"state" | "requests" | "headers">;
+type Core = CoreView<"state" | "requests" | "headers">;
 
 /** The limit on concurrent calls. Each scan takes a few megabytes of memory. */
 const callsMax = 4;
@@ -19,16 +19,16 @@ const limitDefault = 20;
  * prolong the scan.
  */
 export class DiskUsageCalls implements RequestOwner {
-  readonly #kernel: Kernel;
+  readonly #core: Core;
   readonly #scans = new Map<number, AbortController>();
 
-  constructor(kernel: Kernel) {
-    this.#kernel = kernel;
+  constructor(core: Core) {
+    this.#core = core;
   }
 
   /** Starts a call. `serial` identifies the request at this member. */
   open(serial: number, request: DiskUsageRequest, trace?: SpanContext): void {
-    const { requests } = this.#kernel;
+    const { requests } = this.#core;
     const { prefix, depth, limit, largestKeys } = request;
     const excess = (["depth", "limit", "largestKeys"] as const).find((name) => request[name] > maxima[name]);
     if (excess !== undefined) {
@@ -54,7 +54,7 @@ export class DiskUsageCalls implements RequestOwner {
   }
 
   async #serve(serial: number, query: UsageQuery, trace: SpanContext | undefined): Promise<void> {
-    const { state, requests, headers, options, ports } = this.#kernel;
+    const { state, requests, headers, options, ports } = this.#core;
     const scan = new AbortController();
     const { signal } = scan;
     this.#scans.set(serial, scan);

@@ -1,4 +1,4 @@
-import type { KernelView } from "@quorate/core";
+import type { CoreView } from "@quorate/core";
 import { type Feature, routesOf, unaryHandler } from "@quorate/core/contract";
 import { TopResponse } from "@quorate/proto";
 import type { Finding, MemberCondition } from "@quorate/proto/internal";
@@ -11,7 +11,7 @@ import { QuotaFindings } from "./quota-findings.js";
 import { usageRpcs } from "./rpcs.js";
 import { TopReports } from "./top-reports.js";
 
-type Kernel = KernelView<
+type Core = CoreView<
   | "state"
   | "readIndexQueue"
   | "requests"
@@ -31,25 +31,25 @@ type Usage = Readonly<{
 }>;
 
 /** The usage feature reports which clients and key prefixes use time, traffic and disk space. It stores nothing. */
-export function openUsage(kernel: Kernel): Feature<keyof typeof usageRpcs> & Usage {
-  const diskUsage = new DiskUsageCalls(kernel);
-  const quota = new QuotaFindings(kernel);
+export function openUsage(core: Core): Feature<keyof typeof usageRpcs> & Usage {
+  const diskUsage = new DiskUsageCalls(core);
+  const quota = new QuotaFindings(core);
   // A flow is the requests of one user on one connection. The meter attributes load to clients through their flows.
-  const meter = new LoadMeter(kernel.flows);
-  const history = new LoadHistory(kernel.ports.clock, () => meter.take());
+  const meter = new LoadMeter(core.flows);
+  const history = new LoadHistory(core.ports.clock, () => meter.take());
   // Serves `Top`, the report on the heaviest clients and key prefixes.
-  const top = new TopReports(kernel, history);
-  const load = new LoadFindings(kernel, history);
-  kernel.flows.observer = meter;
-  kernel.scheduler.onWork = meter.onWork;
+  const top = new TopReports(core, history);
+  const load = new LoadFindings(core, history);
+  core.flows.observer = meter;
+  core.scheduler.onWork = meter.onWork;
   return {
     // These findings reveal key prefixes, so they are withheld until the member has caught up.
     findings: async (members) =>
-      kernel.readIndexQueue.hasCaughtUp ? (await Promise.all([quota.find(members), load.find(members)])).flat() : [],
+      core.readIndexQueue.hasCaughtUp ? (await Promise.all([quota.find(members), load.find(members)])).flat() : [],
     addLoad: (period) => history.add(period),
     routes: routesOf(usageRpcs, {
       diskUsage: ({ serial, request, trace }) => diskUsage.open(serial, request, trace),
-      top: unaryHandler(kernel, TopResponse, (request) => top.report(request)),
+      top: unaryHandler(core, TopResponse, (request) => top.report(request)),
     }),
     start: () => history.start(),
     stop() {

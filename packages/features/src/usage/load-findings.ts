@@ -1,6 +1,6 @@
 import type { MemberId } from "@quorate/common";
 import { formatGoBytes, quoteGoBytes } from "@quorate/common/internal";
-import type { KernelView } from "@quorate/core";
+import type { CoreView } from "@quorate/core";
 import { finding } from "@quorate/core/condition";
 import { PeerRequestKind } from "@quorate/core/peers";
 import { DiagnoseResponse, Finding_Severity as Severity } from "@quorate/proto";
@@ -10,7 +10,7 @@ import { identityOf } from "./client-identity.js";
 import { type DominantClient, findDominantClients } from "./dominant-clients.js";
 import type { LoadHistory } from "./load-history.js";
 
-type Kernel = KernelView<"state" | "peerRequests" | "otherMembers">;
+type Core = CoreView<"state" | "peerRequests" | "otherMembers">;
 
 /** The scheduler protects the other clients, so only this much time in a minute is worth a warning. */
 const warningMs = 30_000;
@@ -19,20 +19,20 @@ const warningMs = 30_000;
  * Produces diagnosis findings about clients that dominate a busy member. Each member evaluates its own load history.
  */
 export class LoadFindings {
-  readonly #kernel: Kernel;
+  readonly #core: Core;
   readonly #history: LoadHistory;
 
-  constructor(kernel: Kernel, history: LoadHistory) {
-    this.#kernel = kernel;
+  constructor(core: Core, history: LoadHistory) {
+    this.#core = core;
     this.#history = history;
-    kernel.peerRequests.register(PeerRequestKind.loadFindings, async () =>
+    core.peerRequests.register(PeerRequestKind.loadFindings, async () =>
       DiagnoseResponse.encode({ findings: this.#localFindings() }),
     );
   }
 
   /** The findings of this member and of each peer that has responded to the diagnosis with its status (condition). */
   async find(conditions: readonly MemberCondition[]): Promise<Finding[]> {
-    const { state, otherMembers } = this.#kernel;
+    const { state, otherMembers } = this.#core;
     const members = conditions
       .filter(({ memberId, silent }) => !silent && memberId !== state.member)
       .map(({ memberId }) => memberId as MemberId);
@@ -47,7 +47,7 @@ export class LoadFindings {
   }
 
   #describe({ key, counts, share, prefix, firstAgoSeconds, agoSeconds }: DominantClient): Finding {
-    const { state, otherMembers } = this.#kernel;
+    const { state, otherMembers } = this.#core;
     const member = otherMembers.nameOf(state.member);
     const { name, address, userAgent } = identityOf(key);
     const { requests, receivedBytes, sentBytes, timeMs } = counts;

@@ -26,7 +26,7 @@ type OpenWatchers = {
 };
 
 /**
- * Observes the requests, responses and scheduled work of the kernel, and counts them by client and key prefix. A client
+ * Observes the requests, responses and scheduled work of the core, and counts them by client and key prefix. A client
  * is known by its flow, which stands for the requests of one user on one connection.
  */
 export class LoadMeter implements FlowObserver {

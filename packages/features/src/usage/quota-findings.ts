@@ -1,5 +1,5 @@
 import { formatGoBytes, quoteGoBytes } from "@quorate/common/internal";
-import type { KernelView } from "@quorate/core";
+import type { CoreView } from "@quorate/core";
 import { finding, isNearQuota } from "@quorate/core/condition";
 import type { UsageReport } from "@quorate/mvcc";
 import { AlarmType, Finding_Severity as Severity } from "@quorate/proto";
@@ -7,7 +7,7 @@ import type { Finding, MemberCondition } from "@quorate/proto/internal";
 import { commandList } from "@quorate/proto/internal/advice";
 import { prefixOf } from "./key-prefix.js";
 
-type Kernel = KernelView<"state">;
+type Core = CoreView<"state">;
 
 /**
  * The scan reports the space of key prefixes up to four directories (parts between slashes) deep. At most one prefix of
@@ -30,17 +30,17 @@ type ScanResult = Readonly<{ report: UsageReport | undefined; dataBytes: number;
 
 /** Names the prefix that fills the quota. It scans only for a diagnosis of a cluster that is short of space. */
 export class QuotaFindings {
-  readonly #kernel: Kernel;
+  readonly #core: Core;
   readonly #stopped = new AbortController();
   #last: ScanResult | undefined;
   #running: Promise<void> | undefined;
 
-  constructor(kernel: Kernel) {
-    this.#kernel = kernel;
+  constructor(core: Core) {
+    this.#core = core;
   }
 
   async find(members: readonly MemberCondition[]): Promise<Finding[]> {
-    const { state, ports } = this.#kernel;
+    const { state, ports } = this.#core;
     const alarmed = new Set(state.alarms.list(AlarmType.NOSPACE).map(({ memberID }) => memberID));
     const membersNearQuota = members.filter(
       (one) => isNearQuota(one) || (alarmed.has(one.memberId) && one.quotaBytes > 0n),
@@ -67,11 +67,11 @@ export class QuotaFindings {
   /** The last scan, unless the size of the data has changed too much since. */
   #reusable(): ScanResult | undefined {
     const before = this.#last?.dataBytes ?? 0;
-    return Math.abs(this.#kernel.state.mvcc.uncompressedBytes() - before) <= driftMax * before ? this.#last : undefined;
+    return Math.abs(this.#core.state.mvcc.uncompressedBytes() - before) <= driftMax * before ? this.#last : undefined;
   }
 
   #isDue(): boolean {
-    const { state, ports } = this.#kernel;
+    const { state, ports } = this.#core;
     const last = this.#reusable();
     if (last === undefined) return true;
     const isCurrent =
@@ -80,7 +80,7 @@ export class QuotaFindings {
   }
 
   async #scan(): Promise<void> {
-    const { state, ports } = this.#kernel;
+    const { state, ports } = this.#core;
     const { signal } = this.#stopped;
     const startMs = ports.clock.monotonicMs();
     const dataBytes = state.mvcc.uncompressedBytes();
@@ -96,7 +96,7 @@ export class QuotaFindings {
 
   /** A scan lists keys without directories one by one, so their prefix, such as `session:`, needs a second one. */
   async #measure(signal: AbortSignal): Promise<UsageReport> {
-    const { mvcc } = this.#kernel.state;
+    const { mvcc } = this.#core.state;
     const report = await mvcc.usage(query, { signal });
     if ((report.prefixes[0]?.storedBytes ?? 0) >= dataShareMin * report.total.storedBytes) return report;
     const prefix = heaviestFlatPrefix(report);

@@ -1,5 +1,5 @@
 import type { MemberId } from "@quorate/common";
-import type { KernelView } from "@quorate/core";
+import type { CoreView } from "@quorate/core";
 import type { RpcResult } from "@quorate/core/contract";
 import { PeerRequestKind } from "@quorate/core/peers";
 import { microseconds } from "@quorate/core/tracing";
@@ -10,7 +10,7 @@ import { historySeconds, type LoadHistory } from "./load-history.js";
 import { mainPrefixes } from "./load-period.js";
 import { addCounts, type LoadCounts, zeroCounts, sortedByWeight, weightOf } from "./load-table.js";
 
-type Kernel = KernelView<"state" | "peerRequests" | "otherMembers" | "capabilities">;
+type Core = CoreView<"state" | "peerRequests" | "otherMembers" | "capabilities">;
 
 const defaults = { windowSeconds: 60, limit: 10 } as const;
 const limitMax = 100;
@@ -19,19 +19,19 @@ const limitMax = 100;
  * Serves `Top`, which lists the clients and key prefixes that cause the most load, from the histories of all members.
  */
 export class TopReports {
-  readonly #kernel: Kernel;
+  readonly #core: Core;
   readonly #history: LoadHistory;
 
-  constructor(kernel: Kernel, history: LoadHistory) {
-    this.#kernel = kernel;
+  constructor(core: Core, history: LoadHistory) {
+    this.#core = core;
     this.#history = history;
-    kernel.peerRequests.register(PeerRequestKind.load, async (payload) =>
+    core.peerRequests.register(PeerRequestKind.load, async (payload) =>
       TopResponse.encode(this.#localReport(TopRequest.decode(payload))),
     );
   }
 
   async report(rawRequest: TopRequest): Promise<RpcResult<TopResponse>> {
-    const { otherMembers, capabilities } = this.#kernel;
+    const { otherMembers, capabilities } = this.#core;
     const request = { ...rawRequest, windowSeconds: rawRequest.windowSeconds || defaults.windowSeconds };
     const limit = rawRequest.limit || defaults.limit;
     if (limit > limitMax) return badRequest(`limit must be at most ${limitMax}`);
@@ -64,7 +64,7 @@ export class TopReports {
   }
 
   #localReport({ windowSeconds: seconds, agoSeconds }: TopRequest): TopResponse {
-    const { state, otherMembers, ports } = this.#kernel;
+    const { state, otherMembers, ports } = this.#core;
     const memberName = otherMembers.nameOf(state.member);
     const { period, lengthMs } = this.#history.window({ seconds, agoSeconds }, limitMax);
     const loadOf = (counts: LoadCounts): Load =>

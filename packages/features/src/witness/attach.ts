@@ -1,6 +1,6 @@
 import type { MemberId } from "@quorate/common";
 import { formatGoDuration, messageOf } from "@quorate/common/internal";
-import type { KernelView } from "@quorate/core";
+import type { CoreView } from "@quorate/core";
 import type { RpcCall } from "@quorate/core/contract";
 import { PeerRequestKind } from "@quorate/core/peers";
 import { fromJson, toJson, WitnessClient } from "@quorate/core/witness";
@@ -23,7 +23,7 @@ const applyGraceMs = 500;
 const firstCheck = { waitMs: 1500, pauseMs: 50 };
 const urlLengthMax = 1024;
 
-export type AttachKernel = KernelView<
+export type AttachCore = CoreView<
   | "state"
   | "progress"
   | "requests"
@@ -45,17 +45,17 @@ const reject = (reason: string): Plan => ({ fault: { code: "server/witness-refus
  * two voters may serve alone after a claim, which is a record that names only itself.
  */
 export class WitnessMembership {
-  readonly #kernel: AttachKernel;
+  readonly #core: AttachCore;
   readonly #status: Pick<WitnessStatus, "check">;
 
-  constructor(kernel: AttachKernel, status: Pick<WitnessStatus, "check">) {
-    this.#kernel = kernel;
+  constructor(core: AttachCore, status: Pick<WitnessStatus, "check">) {
+    this.#core = core;
     this.#status = status;
-    kernel.peerRequests.register(PeerRequestKind.witnessProbe, async (payload) => {
+    core.peerRequests.register(PeerRequestKind.witnessProbe, async (payload) => {
       const address = fromJson<WitnessAddress>(payload);
       if (!/^[0-9a-f]{32}$/.test(address.id)) throw new Error("the witness's ID is malformed");
       // The members can disagree about the witness if one of them has meanwhile run a release without witnesses.
-      if ((await kernel.applyMonitor.catchUp()) && kernel.state.membership.witness !== undefined)
+      if ((await core.applyMonitor.catchUp()) && core.state.membership.witness !== undefined)
         return toJson({ error: "it still has another one; send the removal to that member" });
       return toJson(await this.#withClient(address, (client) => this.#probe(client)));
     });
@@ -71,7 +71,7 @@ export class WitnessMembership {
   remove(call: RpcCall<unknown>): void {
     this.#change(call, this.#planRemoval(), async () => {
       // `retired` resolves after the attempt to write the witness's final record, with the error if that has failed.
-      const error = await this.#kernel.witness.retired;
+      const error = await this.#core.witness.retired;
       const warning =
         error === undefined ? "" : `the witness is removed, but its final record is not written: ${error}`;
       return WitnessRemoveResponse.encode({ warning });
@@ -80,7 +80,7 @@ export class WitnessMembership {
 
   /** Proposes the change that `planning` yields. Once it is applied, `respond` produces the response's payload. */
   #change({ serial, trace }: RpcCall<unknown>, planning: Promise<Plan>, respond: () => Promise<Uint8Array>): void {
-    const { requests, headers, changeMembers } = this.#kernel;
+    const { requests, headers, changeMembers } = this.#core;
     let isWanted = true;
     const cancel = (): void => {
       isWanted = false;
@@ -107,7 +107,7 @@ export class WitnessMembership {
    * operator may stop the other one right after the response.
    */
   async #awaitFirstCheck(): Promise<void> {
-    const pause = (ms: number) => new Promise<void>((resolve) => this.#kernel.ports.clock.after(ms, resolve));
+    const pause = (ms: number) => new Promise<void>((resolve) => this.#core.ports.clock.after(ms, resolve));
     let isWaiting = true;
     const repeat = async (): Promise<void> => {
       while (isWaiting && !(await this.#status.check()).redundant) await pause(firstCheck.pauseMs);
@@ -117,7 +117,7 @@ export class WitnessMembership {
   }
 
   async #planAddition(url: string): Promise<Plan> {
-    const { state, progress, applyMonitor, otherMembers, ports } = this.#kernel;
+    const { state, progress, applyMonitor, otherMembers, ports } = this.#core;
     if (url.length > urlLengthMax) return reject(`its URL is longer than ${urlLengthMax} characters`);
     if (state.compatibility.isMigrating) return reject("the migration from etcd is not finished");
     if (!(await applyMonitor.catchUp())) return reject("the cluster has no quorum; both members must be running");
@@ -147,7 +147,7 @@ export class WitnessMembership {
   }
 
   async #planRemoval(): Promise<Plan> {
-    const { state, progress, applyMonitor, capabilities, otherMembers, ports } = this.#kernel;
+    const { state, progress, applyMonitor, capabilities, otherMembers, ports } = this.#core;
     if (!(await applyMonitor.catchUp())) return reject("the cluster has no quorum");
     if (state.membership.witness === undefined) return reject("the cluster has no witness");
     const [older] = capabilities.ofAll("witness").lacking;
@@ -168,24 +168,24 @@ export class WitnessMembership {
   }
 
   #whyUnsupported(): string | undefined {
-    const { capabilities, otherMembers } = this.#kernel;
+    const { capabilities, otherMembers } = this.#core;
     const { lacking, unknown } = capabilities.ofAll("witness");
     if (lacking[0] !== undefined) return this.#whyLacking(lacking[0]);
     return unknown[0] === undefined ? undefined : `member ${otherMembers.nameOf(unknown[0])} is not connected`;
   }
 
   #whyLacking(member: MemberId): string {
-    return `member ${this.#kernel.otherMembers.nameOf(member)} is being repaired, or runs a release before 0.6.0`;
+    return `member ${this.#core.otherMembers.nameOf(member)} is being repaired, or runs a release before 0.6.0`;
   }
 
   #probe(client: WitnessClient): Promise<ProbeResult> {
-    return probe(client, this.#kernel.state.member.toString(16));
+    return probe(client, this.#core.state.member.toString(16));
   }
 
   async #probeAt(member: MemberId, address: WitnessAddress): Promise<ProbeResult> {
     const options = { members: [member], timeoutMs: probeTimeoutMs };
     const decode = fromJson<ProbeResult>;
-    const [found] = await this.#kernel.otherMembers.requestAll(
+    const [found] = await this.#core.otherMembers.requestAll(
       PeerRequestKind.witnessProbe,
       toJson(address),
       { decode },
@@ -195,7 +195,7 @@ export class WitnessMembership {
   }
 
   async #withClient<T>(address: WitnessAddress, work: (client: WitnessClient) => Promise<T>): Promise<T> {
-    const client = new WitnessClient(address, this.#kernel.state, callTimeoutMs, this.#kernel.ports);
+    const client = new WitnessClient(address, this.#core.state, callTimeoutMs, this.#core.ports);
     return work(client).finally(() => client.close());
   }
 }

@@ -1,4 +1,4 @@
-import type { KernelView } from "@quorate/core";
+import type { CoreView } from "@quorate/core";
 import { canClaim } from "@quorate/core/contract";
 import { PeerRequestKind } from "@quorate/core/peers";
 import { microseconds } from "@quorate/core/tracing";
@@ -10,7 +10,7 @@ import { assessWitness } from "./assess.js";
 /** A peer that takes longer to read the witness is judged by its previous read. */
 const checkTimeoutMs = 3000;
 
-export type StatusKernel = KernelView<
+export type StatusCore = CoreView<
   "state" | "witness" | "memberConditions" | "leadership" | "peerRequests" | "otherMembers"
 >;
 
@@ -20,11 +20,11 @@ export type StatusKernel = KernelView<
  * either voter could do so now.
  */
 export class WitnessStatus {
-  readonly #kernel: StatusKernel;
+  readonly #core: StatusCore;
 
-  constructor(kernel: StatusKernel) {
-    this.#kernel = kernel;
-    const { witness, memberConditions, peerRequests } = kernel;
+  constructor(core: StatusCore) {
+    this.#core = core;
+    const { witness, memberConditions, peerRequests } = core;
     memberConditions.include(() => {
       const report = witness.report();
       return report === undefined ? {} : { witness: conditionOf(report) };
@@ -37,7 +37,7 @@ export class WitnessStatus {
 
   /** Makes all voters check the witness, then assesses it. A silent voter is awaited only as long as in a diagnosis. */
   async check(): Promise<WitnessStatusResponse> {
-    const { witness, memberConditions, otherMembers } = this.#kernel;
+    const { witness, memberConditions, otherMembers } = this.#core;
     const checking = witness.check();
     const [, ...peers] = await memberConditions.all();
     const members = peers.flatMap(({ memberId, witness, learner }) =>
@@ -62,7 +62,7 @@ export class WitnessStatus {
 
   /** For a metrics scrape. It does not read the witness, and queries the other voter only if this one could claim. */
   async isRedundant(): Promise<boolean> {
-    const { state, memberConditions, otherMembers } = this.#kernel;
+    const { state, memberConditions, otherMembers } = this.#core;
     const own = memberConditions.own();
     if (!own.learner && (own.witness?.alone === true || !canClaim(own, [own]))) return false;
     const members = otherMembers.ids.filter((id) => state.membership.get(id)?.isLearner === false);
@@ -73,7 +73,7 @@ export class WitnessStatus {
   }
 
   #assess(members: readonly MemberCondition[]): WitnessStatusResponse {
-    return assessWitness(members, { hasLeader: this.#kernel.leadership.leader !== undefined });
+    return assessWitness(members, { hasLeader: this.#core.leadership.leader !== undefined });
   }
 }
 

@@ -25,7 +25,7 @@ it("continues a repair with a copy when the store needs its file back", async ()
     outcomes.push(status);
     done(status === "fulfilled");
   };
-  const kernel = {
+  const core = {
     state: { mvcc: { applied }, membership: new Map([[2n, {}]]), alarms: { list: () => [] }, compatibility: {} },
     raft: { term: 1, confState },
     peerRequests: { register: handlers.set.bind(handlers) },
@@ -36,7 +36,7 @@ it("continues a repair with a copy when the store needs its file back", async ()
     },
     ports: { network: { sendSnapshot }, random: { integer: () => outcomes.length }, logger: silentLogger },
   };
-  new CopySource(kernel as never, {} as never);
+  new CopySource(core as never, {} as never);
   await handlers.get(PeerRequestKind.repairCopy)?.(encodeCopyRequest(1), 2n);
   await vi.waitFor(() => expect(outcomes).toEqual(["rejected", "fulfilled"]));
 });

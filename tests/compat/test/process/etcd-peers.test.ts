@@ -306,7 +306,7 @@ async function loadedSources(flags: readonly string[]): Promise<readonly string[
 }
 
 it("loads etcd's peer protocol only with the setting", { timeout: testMs }, async () => {
-  // Every member has the few files by which a feature registers with the kernel.
+  // Every member has the few files by which a feature registers with the core.
   const isEtcdSide = (source: string): boolean =>
     /\/etcd-peers\/|\/features\/src\/migration\/(?!(feature|rpcs|load-migration)\.)|\/rafthttp\/(?!load-rafthttp)/.test(
       source,

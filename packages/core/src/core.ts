@@ -1,5 +1,5 @@
-// The kernel is the part of the core that features (maintenance, diagnosis, migration and so on) build on. A member
-// is assembled in three stages: the kernel, then the features, then `MemberCore`, which connects both to requests.
+// Builds the parts of the core that features (maintenance, diagnosis, migration and so on) build on. A member is
+// assembled in three stages: these parts, then the features, then `MemberCore`, which connects both to requests.
 import type { LeaseExpiry } from "@quorate/lease";
 import type { Disk, LogIndex } from "@quorate/common";
 import type { Pacing } from "@quorate/common/internal";
@@ -72,7 +72,7 @@ export type CoreParts = Readonly<{
 }>;
 
 /** The parts of a core that exist before its features, and that features may use. */
-export type Kernel = CoreParts &
+export type Core = CoreParts &
   Readonly<{
     options: CoreOptions;
     ports: CorePorts;
@@ -127,16 +127,16 @@ export type Kernel = CoreParts &
     storeInternals: PeerCopies;
   }>;
 
-/** What one feature uses of the kernel. Each has the options and the ports. */
-export type KernelView<Name extends keyof Kernel> = Pick<Kernel, Name | "options" | "ports">;
+/** What one feature uses of the core. Each has the options and the ports. */
+export type CoreView<Name extends keyof Core> = Pick<Core, Name | "options" | "ports">;
 
 /** Builds leadership, reads, proposals and the member's condition. Nothing runs before `MemberCore.start`. */
-export function openKernel(
+export function openCore(
   coreParts: CoreParts,
   options: CoreOptions,
   ports: CorePorts,
   sendToApi: (message: FromCore) => void,
-): Kernel {
+): Core {
   const { state, raft, log, watchHub, requestIds } = coreParts;
   const { member } = state;
   const requesters = new Requesters();

@@ -18,7 +18,7 @@ import {
   RangeResponse,
   StatusResponse,
 } from "@quorate/proto";
-import type { FakeSettings } from "./fake-world.js";
+import type { FakeSettings } from "./fake-process-io.js";
 
 const bytes = (text: string) => new TextEncoder().encode(text);
 

@@ -3,7 +3,7 @@
 // members in the simulation, and a write decides. RUNS sets the number of clusters, and SEED the first one.
 import { rpcs } from "@quorate/client";
 import type { CallSettings, UnaryOutcome } from "@quorate/client/internal";
-import { realWorld, rootCommand, runCommandLine, type World } from "@quorate/ctl";
+import { realProcessIo, rootCommand, runCommandLine, type ProcessIo } from "@quorate/ctl";
 import {
   DiagnoseResponse,
   MemberAddRequest,
@@ -23,7 +23,7 @@ const logs = { snapshotCount: 10_000, catchUpEntries: 5000, messageBytesMax: 1_0
 
 /** One cluster, and what happens to it before the check. */
 class Run {
-  readonly world: SimWorld;
+  readonly io: SimWorld;
   readonly story: string[] = [];
   /** These have begun to stop. They have closed their client ports, and still vote. */
   readonly #stopping = new Set<MemberId>();
@@ -33,24 +33,24 @@ class Run {
   constructor(seed: number) {
     const members = [3, 3, 5, 4, 2][seed % 5] as number;
     const setting = { ...logs, members, hasWitness: members === 2, driftMax: 0, watchers: 0, delayMsMax: 2, syncMs: 1 };
-    this.world = new SimWorld({ seed, setting, trace: new Trace(), leases: { expired() {} } });
+    this.io = new SimWorld({ seed, setting, trace: new Trace(), leases: { expired() {} } });
     // A repair takes longer than the run.
-    this.world.onFatal = (_, error) => error instanceof RestartForRepair;
+    this.io.onFatal = (_, error) => error instanceof RestartForRepair;
   }
 
   async start(): Promise<void> {
-    const { world } = this;
-    await world.found();
+    const { io } = this;
+    await io.found();
     // Members refuse a membership change until they have been connected for five seconds.
-    await world.cluster.advance(5500);
-    if (world.witness === undefined) return;
+    await io.cluster.advance(5500);
+    if (io.witness === undefined) return;
     this.#request(rpcs.witnessAdd.path, WitnessAddRequest.encode({ url: "s3://bucket/witness" }));
-    await world.cluster.advance(5000);
+    await io.cluster.advance(5000);
   }
 
   /** A lasting fault or a slow membership change, and then departures that the check must foresee. */
   async disturb(): Promise<void> {
-    const { cluster, random } = this.world;
+    const { cluster, random } = this.io;
     const kind = random.pick(["none", "none", "fault", "change"] as const);
     if (kind === "fault") await this.#breakSomething();
     if (kind === "change") await this.#changeMembers();
@@ -61,7 +61,7 @@ class Run {
   }
 
   async canStop(target: MemberId): Promise<boolean> {
-    const { cluster, random } = this.world;
+    const { cluster, random } = this.io;
     const asked = random.chance(0.5) ? cluster.members : [random.pick(cluster.members)];
     const words = ["member", "can-stop", `m${target}`, `--endpoints=${asked.map((id) => `10.0.0.${id}:2379`)}`];
     const output: string[] = [];
@@ -71,16 +71,16 @@ class Run {
   }
 
   async commitsWithout(target: MemberId): Promise<boolean> {
-    const { world } = this;
-    const { cluster } = world;
-    for (const id of new Set([target, ...this.#stopping])) if (cluster.running.includes(id)) world.crash(id, "process");
+    const { io } = this;
+    const { cluster } = io;
+    for (const id of new Set([target, ...this.#stopping])) if (cluster.running.includes(id)) io.crash(id, "process");
     // Repairs and membership changes take effect meanwhile.
     await cluster.advance(3000);
     const put = PutRequest.encode(PutRequest.create({ key: Uint8Array.of(1) }));
     let isCommitted = false;
     for (let attempt = 0; attempt < 30 && !isCommitted; attempt++) {
       for (const id of cluster.running)
-        world.unary(id, rpcs.put.path, put, (end) => {
+        io.unary(id, rpcs.put.path, put, (end) => {
           isCommitted ||= "message" in end;
         });
       await cluster.advance(500);
@@ -89,9 +89,9 @@ class Run {
   }
 
   async #breakSomething(): Promise<void> {
-    const { cluster, random } = this.world;
+    const { cluster, random } = this.io;
     const [one, other] = [random.pick(cluster.members), random.pick(cluster.members)];
-    if (one === other) this.world.crash(one, "process");
+    if (one === other) this.io.crash(one, "process");
     else cluster.network.impair(one, other, { isCut: true });
     this.story.push(one === other ? `m${one} has crashed` : `the link from m${one} to m${other} is cut`);
     // The rule does not cover a fault that is too recent for any member to notice.
@@ -99,7 +99,7 @@ class Run {
   }
 
   async #changeMembers(): Promise<void> {
-    const { cluster, random } = this.world;
+    const { cluster, random } = this.io;
     // These disks are not slow enough to count as stalled.
     for (const id of cluster.members) cluster.machine(id).syncMs = { min: 600, max: 600 };
     const removed = cluster.members.length > 2 && random.chance(0.7) ? random.pick(cluster.members) : undefined;
@@ -113,12 +113,12 @@ class Run {
   }
 
   async #beginDeparture(): Promise<void> {
-    const { cluster, random } = this.world;
+    const { cluster, random } = this.io;
     const id = random.pick(cluster.running);
     if (random.chance(0.25)) {
       this.story.push(`the repair of m${id} is requested`);
       const answered = Promise.withResolvers<unknown>();
-      this.world.unary(id, rpcs.repair.path, RepairRequest.encode({ memberId: id }), answered.resolve);
+      this.io.unary(id, rpcs.repair.path, RepairRequest.encode({ memberId: id }), answered.resolve);
       await cluster.finished(answered.promise);
     } else {
       this.story.push(`m${id} is stopping`);
@@ -129,15 +129,15 @@ class Run {
   }
 
   #request(path: string, message: Uint8Array): void {
-    this.world.unary(this.world.leader() as MemberId, path, message, () => {});
+    this.io.unary(this.io.leader() as MemberId, path, message, () => {});
   }
 
-  #terminal(output: string[]): World {
-    const { clock } = this.world.cluster;
+  #terminal(output: string[]): ProcessIo {
+    const { clock } = this.io.cluster;
     const stream = { write: (chunk: string | Uint8Array) => void output.push(Buffer.from(chunk).toString()) };
     const noStream = () => expect.unreachable("the command opens no stream");
     return {
-      ...realWorld("quoratectl"),
+      ...realProcessIo("quoratectl"),
       env: {},
       stdout: stream,
       stderr: stream,
@@ -156,7 +156,7 @@ class Run {
     return new Promise((resolve) => {
       const fail = (status: number, text: string, wasSent = true): void =>
         resolve({ kind: "failed", failure: { status, message: text, wasSent } });
-      if (this.#stopping.has(id) || !this.world.cluster.running.includes(id)) return fail(14, "refused", false);
+      if (this.#stopping.has(id) || !this.io.cluster.running.includes(id)) return fail(14, "refused", false);
       signal?.addEventListener("abort", () => fail(1, "cancelled"));
       const ended: Parameters<SimWorld["unary"]>[3] = (end) => {
         if ("status" in end) return fail(end.status.code, end.status.message);
@@ -164,7 +164,7 @@ class Run {
         const isStripped = this.#isOldRelease && path === rpcs.diagnose.path;
         resolve({ kind: "answer", message: isStripped ? asOldRelease(end.message) : end.message });
       };
-      this.world.unary(id, path, message, ended, { timeoutMs: timeoutMs ?? 5000 });
+      this.io.unary(id, path, message, ended, { timeoutMs: timeoutMs ?? 5000 });
     });
   }
 }
@@ -180,14 +180,14 @@ it(`member can-stop succeeds only if the cluster commits without that member (SE
   let approvals = 0;
   for (let seed = firstSeed; seed < firstSeed + runs; seed++) {
     const run = new Run(seed);
-    const { cluster, random } = run.world;
+    const { cluster, random } = run.io;
     try {
       await run.start();
       await run.disturb();
       // The operator stops the first member that the command permits.
       const offset = random.integer(0, 59);
       for (const at of cluster.members.keys()) {
-        const target = run.world.pick(offset + at);
+        const target = run.io.pick(offset + at);
         if (!(await run.canStop(target))) continue;
         approvals++;
         if (!(await run.commitsWithout(target))) violations.push(`SEED=${seed} RUNS=1\n${run.story.join("\n")}`);

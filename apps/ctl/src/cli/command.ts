@@ -1,7 +1,7 @@
 import type { Session } from "../connection/session.js";
 import type { Forms } from "../output/forms.js";
 import type { OutputWriter } from "../output/output-writer.js";
-import type { World } from "../world.js";
+import type { ProcessIo } from "../process-io.js";
 import type { FlagTable, FlagValues } from "./flag-table.js";
 import type { GlobalValues } from "./global-flags.js";
 
@@ -26,7 +26,7 @@ export interface CommandContext<F extends FlagTable> {
   /** Whether a flag, the command's own or a global one, was given on the command line. */
   isGiven(flag: string): boolean;
   /** The interface through which the command does all its I/O: streams, files, clock, network and signals. */
-  readonly world: World;
+  readonly io: ProcessIo;
   /** The current --command-timeout in milliseconds. Read it before `connect` to ignore ETCDCTL_COMMAND_TIMEOUT. */
   readonly timeoutMs: number;
   /**

@@ -3,7 +3,7 @@ import { formatGoDuration } from "@quorate/common/internal";
 import { CommandFailure } from "../command-failure.js";
 import { ExitCode } from "../exit-codes.js";
 import { logLine } from "../output/log-line.js";
-import type { World } from "../world.js";
+import type { ProcessIo } from "../process-io.js";
 import { defaultOf, type FlagTable, type FlagValue } from "./flag-table.js";
 import { ValueError } from "./go-values.js";
 import { readFlag } from "./parse-flags.js";
@@ -26,15 +26,15 @@ export function applyEnvironment(
   table: FlagTable,
   flags: { readonly values: Map<string, FlagValue>; readonly given: ReadonlySet<string> },
   commandVariables: readonly string[],
-  world: World,
+  io: ProcessIo,
 ): void {
   // The variables that were recognized. Any other variable with the prefix causes a warning.
   const used = new Set(commandVariables);
   for (const name of Object.keys(table).sort()) {
     const variable = variableOf(name);
-    const text = world.env[variable];
+    const text = io.env[variable];
     if (text === undefined) continue;
-    if (flags.given.has(name)) throw conflict(variable, world);
+    if (flags.given.has(name)) throw conflict(variable, io);
     const spec = table[name];
     if (text === "" || spec === undefined) continue;
     used.add(variable);
@@ -44,17 +44,17 @@ export function applyEnvironment(
       if (!(error instanceof ValueError)) throw error; // the default stays, without a message
     }
   }
-  for (const [name, text] of Object.entries(world.env)) {
+  for (const [name, text] of Object.entries(io.env)) {
     if (!name.startsWith(prefix) || used.has(name)) continue;
     const fields = { "environment-variable": `${name}=${withoutSecret(name, text ?? "")}` };
-    world.stderr.write(logLine(world, { level: "warn", message: "unrecognized environment variable", fields }));
+    io.stderr.write(logLine(io, { level: "warn", message: "unrecognized environment variable", fields }));
   }
 }
 
-function conflict(variable: string, world: World): CommandFailure {
+function conflict(variable: string, io: ProcessIo): CommandFailure {
   const message =
     "conflicting environment variable is shadowed by corresponding command-line flag (either unset environment variable or disable flag))";
-  world.stderr.write(logLine(world, { level: "fatal", message, fields: { "environment-variable": variable } }));
+  io.stderr.write(logLine(io, { level: "fatal", message, fields: { "environment-variable": variable } }));
   return new CommandFailure(ExitCode.Error, message, { display: "silent" });
 }
 

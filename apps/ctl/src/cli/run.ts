@@ -6,7 +6,7 @@ import { ExitCode } from "../exit-codes.js";
 import { type Forms, checkOutputFormat, printInFormat } from "../output/forms.js";
 import { OutputWriter } from "../output/output-writer.js";
 import { styled } from "../output/terminal-text.js";
-import { ClosedPipe, type World } from "../world.js";
+import { ClosedPipe, type ProcessIo } from "../process-io.js";
 import { checkPaths } from "./check-paths.js";
 import type { Command, CommandContext } from "./command.js";
 import { applyEnvironment, debugLines } from "./environment.js";
@@ -18,16 +18,16 @@ import { type ParsedArguments, parseArguments } from "./parse-flags.js";
 import { checkedOutput, requireMemory } from "./shared-container.js";
 
 /**
- * Runs one command line, with all I/O going through `world`. It never throws.
+ * Runs one command line, with all I/O going through `io`. It never throws.
  * @returns the exit code.
  */
-export async function runCommandLine(root: Command, argv: readonly string[], world: World): Promise<number> {
+export async function runCommandLine(root: Command, argv: readonly string[], io: ProcessIo): Promise<number> {
   let found: FoundCommand | undefined;
   try {
     found = findCommand(root, argv, { ...globalsOf(root), help: helpFlag });
-    return await runFound(found, world);
+    return await runFound(found, io);
   } catch (error) {
-    return report(error, found, { argv, world });
+    return report(error, found, { argv, io });
   }
 }
 
@@ -43,16 +43,16 @@ export function unexpectedErrorText(error: unknown, argv: readonly string[]): st
   return `Error: ${error.message}${isSystemError ? "" : " (unexpected; --debug shows where)"}\n`;
 }
 
-async function runFound(found: FoundCommand, world: World): Promise<number> {
+async function runFound(found: FoundCommand, io: ProcessIo): Promise<number> {
   const { command, path } = found;
   const parsed = parseArguments(found.rest, { ...globalsOf(path[0]), ...command.flags, help: helpFlag });
   if (command.run === undefined || parsed.values.get("help") === true) {
-    world.stdout.write(helpText(path, (heading) => styled(heading, "bold", world.stdout, world)));
+    io.stdout.write(helpText(path, (heading) => styled(heading, "bold", io.stdout, io)));
     return ExitCode.Success;
   }
   checkPaths(command, parsed);
-  requireMemory(world, command.memoryBytes ?? path[0]?.memoryBytes ?? 0);
-  const invocation = new Invocation(command, parsed, world);
+  requireMemory(io, command.memoryBytes ?? path[0]?.memoryBytes ?? 0);
+  const invocation = new Invocation(command, parsed, io);
   try {
     const result = await command.run(invocation);
     if (typeof result === "number") return result;
@@ -68,13 +68,13 @@ async function runFound(found: FoundCommand, world: World): Promise<number> {
 function report(
   error: unknown,
   found: FoundCommand | undefined,
-  { argv, world }: { readonly argv: readonly string[]; readonly world: World },
+  { argv, io }: { readonly argv: readonly string[]; readonly io: ProcessIo },
 ): number {
   if (error instanceof ClosedPipe) return ExitCode.BrokenPipe;
   const failure = error instanceof ClientError ? toCommandFailure(error) : error;
   try {
     const text = failure instanceof CommandFailure ? failureText(failure, found) : unexpectedErrorText(failure, argv);
-    world.stderr.write(text.replace(/^Error:/, (word) => styled(word, "alarm", world.stderr, world)));
+    io.stderr.write(text.replace(/^Error:/, (word) => styled(word, "alarm", io.stderr, io)));
   } catch {
     // Standard error cannot be written. The exit code still reports the failure.
   }
@@ -88,17 +88,17 @@ function failureText(failure: CommandFailure, found: FoundCommand | undefined): 
 }
 
 class Invocation implements CommandContext<FlagTable> {
-  readonly world: World;
+  readonly io: ProcessIo;
   readonly #command: Command;
   readonly #parsed: ParsedArguments;
   readonly #write: (bytes: Uint8Array) => void;
   readonly #sessions: Session[] = [];
 
-  constructor(command: Command, parsed: ParsedArguments, world: World) {
+  constructor(command: Command, parsed: ParsedArguments, io: ProcessIo) {
     this.#command = command;
     this.#parsed = parsed;
-    this.world = world;
-    this.#write = checkedOutput(world);
+    this.io = io;
+    this.#write = checkedOutput(io);
   }
 
   get args(): readonly string[] {
@@ -127,9 +127,9 @@ class Invocation implements CommandContext<FlagTable> {
   }
 
   async connect(): Promise<Session> {
-    applyEnvironment(globalFlags, this.#parsed, this.#command.environmentVariables ?? [], this.world);
+    applyEnvironment(globalFlags, this.#parsed, this.#command.environmentVariables ?? [], this.io);
     checkPaths(this.#command, this.#parsed);
-    if (this.globals.debug) this.world.stderr.write(debugLines(globalFlags, this.#parsed.values));
+    if (this.globals.debug) this.io.stderr.write(debugLines(globalFlags, this.#parsed.values));
     return this.connectTo({});
   }
 
@@ -137,7 +137,7 @@ class Invocation implements CommandContext<FlagTable> {
     // Imported lazily, so that commands without requests do not load the HTTP/2 client.
     const { openSession } = await import("../connection/connect.js");
     const isGiven = (flag: string) => this.isGiven(flag) || Object.hasOwn(changes, flag);
-    const session = await openSession({ ...this.globals, ...changes }, isGiven, this.world);
+    const session = await openSession({ ...this.globals, ...changes }, isGiven, this.io);
     this.#sessions.push(session);
     checkOutputFormat(this.globals["write-out"]);
     return session;
@@ -155,7 +155,7 @@ class Invocation implements CommandContext<FlagTable> {
   }
 
   warn(line: string): void {
-    this.world.stderr.write(`${line}\n`);
+    this.io.stderr.write(`${line}\n`);
   }
 
   /** Prints the traces for --trace. It also runs after a failure, when they are most useful. */
@@ -163,7 +163,7 @@ class Invocation implements CommandContext<FlagTable> {
     const traced = this.#sessions.filter(({ traceIds }) => traceIds.length > 0);
     if (traced.length === 0) return;
     const { waterfallsOf } = await import("../output/waterfall.js");
-    for (const session of traced) this.world.stderr.write(await waterfallsOf(session));
+    for (const session of traced) this.io.stderr.write(await waterfallsOf(session));
   }
 
   close(): void {

@@ -3,14 +3,14 @@
 import { collectGarbage } from "@quorate/common";
 import { CommandFailure } from "../command-failure.js";
 import { ExitCode } from "../exit-codes.js";
-import type { OutputStream, World } from "../world.js";
+import type { OutputStream, ProcessIo } from "../process-io.js";
 
 const mebibyte = 1024 * 1024;
 const advice = "Run the command in another container, or raise the memory limit.";
 
 /** @throws CommandFailure if the container has less than `bytes` of memory left. */
-export function requireMemory(world: World, bytes: number): void {
-  const missingBytes = bytes - availableMemoryBytes(world);
+export function requireMemory(io: ProcessIo, bytes: number): void {
+  const missingBytes = bytes - availableMemoryBytes(io);
   if (missingBytes <= 0) return;
   throw new CommandFailure(
     ExitCode.Error,
@@ -18,17 +18,17 @@ export function requireMemory(world: World, bytes: number): void {
   );
 }
 
-/** The memory that is left in a container shared with a member, or infinity. `world` is the process's I/O interface. */
-export function availableMemoryBytes(world: World): number {
-  return world.availableMemoryBytes?.() ?? Number.POSITIVE_INFINITY;
+/** The memory that is left in a container shared with a member, or infinity. */
+export function availableMemoryBytes(io: ProcessIo): number {
+  return io.availableMemoryBytes?.() ?? Number.POSITIVE_INFINITY;
 }
 
 /**
  * The largest response that fits into the container. One copy of it is in memory, and a reserve is left for the member
  * that sends it and for printing.
  */
-export function responseBytesMax(world: World): number {
-  const spare = availableMemoryBytes(world);
+export function responseBytesMax(io: ProcessIo): number {
+  const spare = availableMemoryBytes(io);
   return Math.max(Math.floor(Math.max(spare - 24 * mebibyte, spare / 4)), 2 * mebibyte);
 }
 
@@ -41,30 +41,30 @@ export function responseTooLargeMessage(reason: string): string {
  * Returns a function that counts the bytes passing through this process, and returns false when no memory is left.
  * After each mebibyte it collects their buffers, which V8 would let accumulate, and checks the container's memory.
  */
-export function memoryCheck(world: World): (bytes: number) => boolean {
+export function memoryCheck(io: ProcessIo): (bytes: number) => boolean {
   let uncheckedBytes = 0;
   let isShared: boolean | undefined;
   return (bytes) => {
     uncheckedBytes += bytes;
     if (uncheckedBytes < mebibyte) return true;
     uncheckedBytes = 0;
-    isShared ??= Number.isFinite(availableMemoryBytes(world));
+    isShared ??= Number.isFinite(availableMemoryBytes(io));
     if (!isShared) return true;
     collectGarbage("young");
-    if (availableMemoryBytes(world) >= 0) return true;
+    if (availableMemoryBytes(io) >= 0) return true;
     collectGarbage("all-and-shrink");
-    return availableMemoryBytes(world) >= 0;
+    return availableMemoryBytes(io) >= 0;
   };
 }
 
 /** Writes to standard output while memory is left. A file in tmpfs, or a program that reads the output, may be using it up. */
-export function checkedOutput(world: World): OutputStream["write"] {
-  const hasMemory = memoryCheck(world);
+export function checkedOutput(io: ProcessIo): OutputStream["write"] {
+  const hasMemory = memoryCheck(io);
   return (chunk) => {
     if (!hasMemory(chunk.length)) {
       const message = `the output is incomplete, because the rest does not fit beside the member in this container. ${advice}`;
       throw new CommandFailure(ExitCode.Error, message);
     }
-    world.stdout.write(chunk);
+    io.stdout.write(chunk);
   };
 }

@@ -23,13 +23,13 @@ const alarmDisarm = defineCommand({
     const { timeoutMs } = context;
     if (context.args.length > 0) throw badArguments("alarm disarm command accepts no arguments");
     const session = await context.connect();
-    // All requests share one timeout. `world` is the process's I/O interface, which includes the clock.
-    const deadlineMs = context.world.clock.nowMs() + timeoutMs;
+    // All requests share one timeout.
+    const deadlineMs = context.io.clock.nowMs() + timeoutMs;
     const request = { action: AlarmRequest_AlarmAction.GET };
     const { alarms } = await session.call(rpcs.alarmList, request, { timeoutMs });
     const deactivated: AlarmMember[] = [];
     for (const { memberID, alarm } of alarms) {
-      const remainingMs = deadlineMs - context.world.clock.nowMs();
+      const remainingMs = deadlineMs - context.io.clock.nowMs();
       const deactivation = { action: AlarmRequest_AlarmAction.DEACTIVATE, memberID, alarm };
       // Deactivating an alarm is idempotent, so it is safe to retry.
       const response = await session.call(rpcs.alarm, deactivation, { timeoutMs: remainingMs, retryWrites: "always" });

@@ -18,12 +18,11 @@ export const defrag = defineCommand({
   async run(context) {
     if (context.flags["data-dir"] !== "") return runOffline(context, { commandPath: ["defrag"], flags: ["data-dir"] });
     const session = await connectToSelectedEndpoints(context);
-    // `world` provides all I/O of the process, including its clock, so that tests can replace it.
-    const { clock } = context.world;
+    const { clock } = context.io;
     let failures = 0;
     for (const endpoint of session.endpoints) {
       const startMs = clock.nowMs();
-      const progress = new Progress(context.world);
+      const progress = new Progress(context.io);
       const took = () => formatGoDuration(clock.nowMs() - startMs);
       try {
         progress.showPeriodically(

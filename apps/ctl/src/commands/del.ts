@@ -8,7 +8,7 @@ import { quoteText } from "../cli/go-values.js";
 import type { Forms } from "../output/forms.js";
 import { messageJson } from "../output/json.js";
 import { printHeaderFields, printPair, printPairFields } from "../output/key-values.js";
-import type { World } from "../world.js";
+import type { ProcessIo } from "../process-io.js";
 import { checkRangeFlags, readRange } from "./key-range.js";
 
 /** Flags of del, also inside a transaction. */
@@ -29,7 +29,7 @@ export const del = defineCommand({
   flags: delFlags,
   async run(context) {
     const { timeoutMs } = context;
-    const request = await buildDeleteRequest(context.args, context.flags, context.world);
+    const request = await buildDeleteRequest(context.args, context.flags, context.io);
     const session = await context.connect();
     return delForms(await session.call(rpcs.deleteRange, request, { timeoutMs }));
   },
@@ -37,13 +37,12 @@ export const del = defineCommand({
 
 /**
  * Builds the request. For a range end without --range, it warns and waits two seconds so that the user can interrupt.
- * @param world the process's I/O interface, for the warning and the timer.
  * @throws CommandFailure, exit code 128
  */
 export async function buildDeleteRequest(
   args: readonly string[],
   flags: FlagValues<typeof delFlags>,
-  world: World,
+  io: ProcessIo,
 ): Promise<Partial<DeleteRangeRequest>> {
   if (args.length === 0 || args.length > 2) {
     const message = "del command needs one argument as key and an optional argument as range_end";
@@ -54,11 +53,11 @@ export async function buildDeleteRequest(
   const range = readRange(args, rangeFlags);
   const [key = "", end] = args;
   if (end !== undefined && !flags.range) {
-    world.stderr.write(
+    io.stderr.write(
       `Warning: Keys between ${quoteText(key)} and ${quoteText(end)} will be deleted. Please interrupt the command within ` +
         "next 2 seconds to cancel. You can provide `--range` flag to avoid the delay.\n",
     );
-    await new Promise<void>((resolve) => world.clock.after(warningMs, resolve));
+    await new Promise<void>((resolve) => io.clock.after(warningMs, resolve));
   }
   return { ...range, prevKv: flags["prev-kv"] };
 }

@@ -22,16 +22,14 @@ export type CommandFormat = (words: string) => string;
  * Repeats the connection flags of this invocation, so that an advised command reaches the same cluster. Call it before
  * `connect`, which adds the environment's values: the advised command inherits those, and would refuse them as flags.
  */
-export function commandFormatOf(
-  context: Pick<CommandContext<FlagTable>, "globals" | "isGiven" | "world">,
-): CommandFormat {
+export function commandFormatOf(context: Pick<CommandContext<FlagTable>, "globals" | "isGiven" | "io">): CommandFormat {
   const flags = connectionFlags
     .filter((name) => context.isGiven(name))
     .map((name) => {
       const value = String(context.globals[name]);
       return `--${name}=${quoteForShell(name === "user" ? value.replace(/:.*/s, "") : value)}`;
     });
-  const hasTimeout = Boolean(context.world.env.ETCDCTL_COMMAND_TIMEOUT);
+  const hasTimeout = Boolean(context.io.env.ETCDCTL_COMMAND_TIMEOUT);
   return (words) =>
     ["quoratectl", ...flags, hasTimeout ? words.replace(/ --command-timeout=\w+/, "") : words].join(" ");
 }

@@ -25,12 +25,12 @@ Unless --command-timeout is given, only the start of the scan has a timeout.`,
     if (context.args.length > 1) throw badArguments("du command accepts at most one prefix");
     const request = duRequest(context.args[0] ?? "", context.flags);
     const session = await context.connect();
-    // Whether the user has set a timeout, which then covers the whole scan. `world` is the process's I/O interface.
-    const isBounded = context.isGiven("command-timeout") || (context.world.env.ETCDCTL_COMMAND_TIMEOUT ?? "") !== "";
+    // Whether the user has set a timeout, which then covers the whole scan.
+    const isBounded = context.isGiven("command-timeout") || (context.io.env.ETCDCTL_COMMAND_TIMEOUT ?? "") !== "";
     const responses = session.stream((options) => session.client.stream(streamRpcs.diskUsage, request, options), {
       timeoutMs: isBounded ? context.timeoutMs : undefined,
     });
-    const progress = new Progress(context.world);
+    const progress = new Progress(context.io);
     let report: DiskUsageReport | undefined;
     try {
       for await (const response of responses) {

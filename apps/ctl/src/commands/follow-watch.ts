@@ -85,8 +85,8 @@ async function runProgramForEvent(
     ETCD_WATCH_KEY: quoteGoBytes(event.kv?.key ?? new Uint8Array()),
     ETCD_WATCH_VALUE: quoteGoBytes(event.kv?.value ?? new Uint8Array()),
   };
-  // `world` is the process's I/O interface, and `end` tells how the program ended.
-  const end = await context.world.runProgram(watchArgs.program, { env, stdin: "none" });
+  // `end` tells how the program ended.
+  const end = await context.io.runProgram(watchArgs.program, { env, stdin: "none" });
   if (end.kind === "exited" && end.code === 0) return;
   const reason =
     end.kind === "exited"

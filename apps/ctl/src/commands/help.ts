@@ -13,9 +13,8 @@ export function helpCommand(root: () => Command): Command {
     group: "Utility commands",
     async run(context) {
       const path = [root()];
-      // `world` is the process's I/O interface, which tells whether the output is a terminal.
-      const { world } = context;
-      const heading = (text: string) => styled(text, "bold", world.stdout, world);
+      const { io } = context;
+      const heading = (text: string) => styled(text, "bold", io.stdout, io);
       for (const word of context.args) {
         const next = childNamed(path.at(-1) ?? root(), word);
         if (next === undefined) break;

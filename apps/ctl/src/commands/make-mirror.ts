@@ -10,7 +10,7 @@ import { type CommandContext, defineCommand } from "../cli/command.js";
 import type { FlagTable, FlagValues } from "../cli/flag-table.js";
 import type { GlobalValues } from "../cli/global-flags.js";
 import { Progress } from "../output/progress.js";
-import type { World } from "../world.js";
+import type { ProcessIo } from "../process-io.js";
 import { badArguments } from "./message-forms.js";
 
 const pageKeys = 1_000n;
@@ -47,8 +47,7 @@ export const makeMirror = defineCommand({
     const { flags, args } = context;
     const [destination = ""] = args;
     if (args.length !== 1) throw badArguments("make-mirror takes one destination argument");
-    // `world` is the process's I/O interface, which prompts for the password.
-    const login = await readDestinationLogin(flags, context.world);
+    const login = await readDestinationLogin(flags, context.io);
     const from = await context.connect();
     const to = await context.connectTo({ ...destinationOf(destination, flags), ...login });
     if (flags["no-dest-prefix"] && flags["dest-prefix"] !== "") {
@@ -56,7 +55,7 @@ export const makeMirror = defineCommand({
     }
     const mirror = new Mirror(from, to, flags);
     reportCountPeriodically(mirror, context);
-    const progress = new Progress(context.world);
+    const progress = new Progress(context.io);
     progress.showPeriodically(() => `${mirror.copied} keys copied`);
     await mirror.run().finally(() => progress.end());
     return undefined;
@@ -77,15 +76,15 @@ function destinationOf(endpoint: string, flags: MirrorValues): Partial<GlobalVal
 /** As in etcdctl, the destination's password has its own prompt, which comes before that of the source. */
 async function readDestinationLogin(
   flags: MirrorValues,
-  world: World,
+  io: ProcessIo,
 ): Promise<Pick<GlobalValues, "user" | "password">> {
   const { "dest-user": user, "dest-password": password } = flags;
   if (user === "" || password !== "" || user.includes(":")) return { user, password };
-  return { user: `${user}:${await world.prompt("Destination Password: ", { isSecret: true })}`, password };
+  return { user: `${user}:${await io.prompt("Destination Password: ", { isSecret: true })}`, password };
 }
 
 function reportCountPeriodically(mirror: Mirror, context: CommandContext<FlagTable>): void {
-  context.world.clock.after(reportEveryMs, () => {
+  context.io.clock.after(reportEveryMs, () => {
     context.printText((page) => page.line(String(mirror.copied)));
     reportCountPeriodically(mirror, context);
   });

@@ -23,8 +23,7 @@ export const moveLeader = defineCommand({
     if (context.args.length !== 1) throw badArguments("move-leader command needs 1 argument");
     const target = parseMemberId(text, (reason) => reason);
     const given = await context.connect();
-    // `world` provides all I/O of the process, including its clock, so that tests can replace it.
-    const { clock } = context.world;
+    const { clock } = context.io;
     const deadlineMs = clock.nowMs() + context.timeoutMs;
     const session = context.flags.cluster
       ? await context.connectTo({ endpoints: await leaderUrls(given, context.timeoutMs) })

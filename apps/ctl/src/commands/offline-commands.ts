@@ -60,20 +60,19 @@ The directory must be empty or absent; lost+found may be in it. Nothing is overw
 /**
  * Delegates a command to `quorateutl`, the tool for database files, because etcdctl had these commands itself up to
  * 3.5. Connection flags and variables are not passed on.
- * @param context its `world` is the process's I/O interface, which runs the other tool.
  * @param commandPath the command's path in `quorateutl`.
  * @param flags the flags to pass on if they were given.
  * @throws CommandFailure if `quorateutl` is not installed.
  */
 export async function runOffline(
-  context: Pick<CommandContext<FlagTable>, "args" | "flags" | "isGiven" | "world">,
+  context: Pick<CommandContext<FlagTable>, "args" | "flags" | "isGiven" | "io">,
   { commandPath, flags }: Readonly<{ commandPath: readonly string[]; flags: readonly string[] }>,
 ): Promise<number> {
   const given = [...flags, "write-out"].filter((name) => context.isGiven(name));
   const argv = [...commandPath, ...given.map((name) => `--${name}=${context.flags[name]}`), "--", ...context.args];
-  const exitCode = await context.world.runOffline?.(argv);
+  const exitCode = await context.io.runOffline?.(argv);
   if (exitCode !== undefined) return exitCode;
   const command = commandPath.join(" ");
-  const reason = `this build of ${context.world.programName} cannot work on database files`;
+  const reason = `this build of ${context.io.programName} cannot work on database files`;
   throw new CommandFailure(ExitCode.Error, `${reason}: run "quorateutl ${command}" with the same arguments`);
 }

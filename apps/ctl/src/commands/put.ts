@@ -8,7 +8,7 @@ import type { FlagTable, FlagValues } from "../cli/flag-table.js";
 import type { Forms } from "../output/forms.js";
 import { messageJson } from "../output/json.js";
 import { printHeaderFields, printPair, printPairFields } from "../output/key-values.js";
-import type { InputStream } from "../world.js";
+import type { InputStream } from "../process-io.js";
 import { parseLeaseId } from "./lease-id.js";
 
 /** Flags of put, also inside a transaction. */
@@ -37,8 +37,7 @@ $ cat file | put <key>`,
   flags: putFlags,
   async run(context) {
     const { timeoutMs } = context;
-    // `world` is the process's I/O interface.
-    const request = await buildPutRequest(context.args, context.flags, context.world.stdin);
+    const request = await buildPutRequest(context.args, context.flags, context.io.stdin);
     const session = await context.connect();
     return putForms(await session.call(rpcs.put, request, { timeoutMs }));
   },

@@ -22,16 +22,16 @@ export function corruptEndpoints(
   return withMetric(context, endpoints, /^quorate_(corruption|probable_bug)_detected 1$/m);
 }
 
-/** The endpoints whose metrics page has a matching line. `world`, the process's I/O interface, fetches the pages. */
+/** The endpoints whose metrics page has a matching line. */
 async function withMetric(
   context: CommandContext<FlagTable>,
   endpoints: readonly string[],
   line: RegExp,
 ): Promise<readonly string[]> {
-  const { world } = context;
-  const tls = readTlsSettings(context.globals, (flag) => context.isGiven(flag), world);
+  const { io } = context;
+  const tls = readTlsSettings(context.globals, (flag) => context.isGiven(flag), io);
   const pages = await Promise.all(
-    endpoints.map((one) => world.httpGetFromMember(one, tls, "/metrics?quorate", metricsTimeoutMs)),
+    endpoints.map((one) => io.httpGetFromMember(one, tls, "/metrics?quorate", metricsTimeoutMs)),
   );
   return endpoints.filter((_, at) => line.test(pages[at]?.body ?? ""));
 }

@@ -32,20 +32,19 @@ The command fails if a scrub cannot finish, or finds corruption that is not repa
   async run(context) {
     if (context.args.length > 0) throw badArguments("scrub command accepts no arguments");
     const session = await connectToSelectedEndpoints(context);
-    // `world` provides all I/O of the process, including its clock, so that tests can replace it.
-    const { timeoutMs, world } = context;
+    const { timeoutMs, io } = context;
     if (context.flags.status) return statusForms(await session.call(rpcs.integrityStatus, {}, { timeoutMs }));
     let failures = 0;
     for (const endpoint of session.endpoints) {
-      const startMs = world.clock.nowMs();
-      const progress = new Progress(world);
+      const startMs = io.clock.nowMs();
+      const progress = new Progress(io);
       const { isGood, text } = await scrubOne(session, { endpoint, timeoutMs }, progress)
         .catch((error: unknown): Outcome => {
           if (!(error instanceof ClientError) || isLoginFailure(error)) throw error;
           return { isGood: false, text: errorText(error) };
         })
         .finally(() => progress.end());
-      const facts = `member[${endpoint}]. took ${formatGoDuration(world.clock.nowMs() - startMs)}. (${sanitizeForTerminal(text)})`;
+      const facts = `member[${endpoint}]. took ${formatGoDuration(io.clock.nowMs() - startMs)}. (${sanitizeForTerminal(text)})`;
       if (isGood) context.printText((page) => page.line(`Finished scrubbing ${facts}`));
       else context.warn(`Failed to scrub ${facts}`);
       if (!isGood) failures += 1;

@@ -11,7 +11,7 @@ import { quoteText } from "../cli/go-values.js";
 import { requireMemory } from "../cli/shared-container.js";
 import { logLine } from "../output/log-line.js";
 import { Progress } from "../output/progress.js";
-import type { OutputFile, World } from "../world.js";
+import type { OutputFile, ProcessIo } from "../process-io.js";
 import { untilInterrupted } from "./concurrency/interrupts.js";
 import { badArguments } from "./message-forms.js";
 import { restoreSpec, runOffline, statusSpec } from "./offline-commands.js";
@@ -44,8 +44,7 @@ etcd's tools can restore the snapshot. It is for etcd 3.7, or during a migration
     const { format } = context.flags;
     if (format !== "etcd" && format !== "sqlite")
       throw badArguments(`unknown format ${quoteText(format)}: etcd or sqlite`);
-    // `world` is the process's I/O interface: files, streams, clock and signals.
-    if (!context.world.mayReplace(path)) {
+    if (!context.io.mayReplace(path)) {
       throw badArguments(`${path} is a directory, a device or a pipe: a snapshot needs the name of a file`);
     }
     const session = await context.connect();
@@ -53,10 +52,10 @@ etcd's tools can restore the snapshot. It is for etcd 3.7, or during a migration
       const list = session.endpoints.join(" ");
       throw interrupted(`snapshot must be requested to one selected node, not multiple [${list}]`);
     }
-    const isBounded = context.isGiven("command-timeout") || (context.world.env.ETCDCTL_COMMAND_TIMEOUT ?? "") !== "";
+    const isBounded = context.isGiven("command-timeout") || (context.io.env.ETCDCTL_COMMAND_TIMEOUT ?? "") !== "";
     const timeoutMs = isBounded ? context.timeoutMs : undefined;
-    const version = await untilInterrupted(context.world, (signal) => {
-      return save(path, { session, format, timeoutMs, signal }, context.world);
+    const version = await untilInterrupted(context.io, (signal) => {
+      return save(path, { session, format, timeoutMs, signal }, context.io);
     });
     context.printText((page) => {
       page.line(`Snapshot saved at ${path}`);
@@ -96,31 +95,28 @@ type DownloadOptions = {
 type Info = (message: string, fields: Readonly<Record<string, string>>) => void;
 
 /** @returns the storage version that the member reported, or "" if it reported none. */
-async function save(path: string, downloadOptions: DownloadOptions, world: World): Promise<string> {
+async function save(path: string, downloadOptions: DownloadOptions, io: ProcessIo): Promise<string> {
   const partialPath = `${path}.part`;
-  const file = tryFileOperation(
-    () => world.createFile(partialPath),
-    `could not open ${partialPath} (open ${partialPath}`,
-  );
-  const info: Info = (message, fields) => world.stderr.write(logLine(world, { level: "info", message, fields }));
+  const file = tryFileOperation(() => io.createFile(partialPath), `could not open ${partialPath} (open ${partialPath}`);
+  const info: Info = (message, fields) => io.stderr.write(logLine(io, { level: "info", message, fields }));
   try {
     info("created temporary db file", { path: partialPath });
-    const startMs = world.clock.nowMs();
-    const { version, size } = await fetchInto(file, partialPath, downloadOptions, info, world);
+    const startMs = io.clock.nowMs();
+    const { version, size } = await fetchInto(file, partialPath, downloadOptions, info, io);
     info("fetched snapshot", {
       endpoint: downloadOptions.session.endpoints[0] ?? "",
       size: formatGoBytes(size),
-      took: formatGoDuration(world.clock.nowMs() - startMs),
+      took: formatGoDuration(io.clock.nowMs() - startMs),
       "etcd-version": version,
     });
     tryFileOperation(
-      () => world.renameFile(partialPath, path),
+      () => io.renameFile(partialPath, path),
       `could not rename ${partialPath} to ${path} (rename ${partialPath} ${path}`,
     );
     info("saved", { path });
     return version;
   } finally {
-    world.removeFile(partialPath);
+    io.removeFile(partialPath);
   }
 }
 
@@ -129,9 +125,9 @@ async function fetchInto(
   partialPath: string,
   downloadOptions: DownloadOptions,
   info: Info,
-  world: World,
+  io: ProcessIo,
 ): Promise<{ version: string; size: number }> {
-  const progress = new Progress(world);
+  const progress = new Progress(io);
   let version = "";
   let size = 0;
   try {
@@ -151,7 +147,7 @@ async function fetchInto(
       size += chunk.bytes.length;
       if (size % collectEveryBytes < chunk.bytes.length) {
         collectGarbage("young");
-        requireMemory(world, 0);
+        requireMemory(io, 0);
       }
       const totalBytes = size + Number(chunk.remainingBytes);
       progress.show(

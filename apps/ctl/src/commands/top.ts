@@ -5,7 +5,7 @@ import { CommandFailure } from "../command-failure.js";
 import { ExitCode } from "../exit-codes.js";
 import { defineCommand } from "../cli/command.js";
 import { sanitizeForTerminal, isAnsiTerminal } from "../output/terminal-text.js";
-import type { World } from "../world.js";
+import type { ProcessIo } from "../process-io.js";
 import { badArguments } from "./message-forms.js";
 import { isOutage } from "./probe-endpoints.js";
 import { topForms, topLines } from "./top-forms.js";
@@ -30,8 +30,7 @@ TIME is the share of a member's time, at the MEMBER where it is largest. The oth
     once: { kind: "bool", help: "print one report, also on a terminal" },
   },
   async run(context) {
-    // `world` is the process's I/O interface, which provides the terminal and the clock.
-    const { flags, world } = context;
+    const { flags, io } = context;
     const request = {
       windowSeconds: Math.floor(flags.window / 1000),
       agoSeconds: Math.floor(flags.ago / 1000),
@@ -45,26 +44,26 @@ TIME is the share of a member's time, at the MEMBER where it is largest. The oth
     }
     const session = await context.connect();
     const isOnce = flags.once || context.isGiven("ago") || context.globals["write-out"] !== "simple";
-    const isLive = !isOnce && isAnsiTerminal(world.stdout, world);
+    const isLive = !isOnce && isAnsiTerminal(io.stdout, io);
     if (isLive && !context.isGiven("window")) request.windowSeconds = liveWindowSeconds;
     const read = (): Promise<TopResponse> =>
       session.call(rpcs.top, request, { timeoutMs: context.timeoutMs }).catch((error: unknown) => {
         if (!(error instanceof ClientError) || error.status !== StatusCode.Unimplemented) throw error;
         throw new CommandFailure(ExitCode.Error, unsupported, { cause: error });
       });
-    return isLive ? showLive(world, read) : topForms(await read(), world.stdout.columns);
+    return isLive ? showLive(io, read) : topForms(await read(), io.stdout.columns);
   },
 });
 
 /** Runs until a signal ends the program. During an outage the last report stays on the screen. */
-async function showLive(world: World, read: () => Promise<TopResponse>): Promise<never> {
+async function showLive(io: ProcessIo, read: () => Promise<TopResponse>): Promise<never> {
   let report = await read();
   let problem = "";
   for (;;) {
-    const lines = topLines(report, world.stdout.rows ? world.stdout.rows - 2 : undefined, world.stdout.columns);
+    const lines = topLines(report, io.stdout.rows ? io.stdout.rows - 2 : undefined, io.stdout.columns);
     // Each frame turns line wrapping off and on again, so there is nothing to restore at the end.
-    world.stdout.write(`\x1b[H\x1b[?7l${[...lines, problem].map((line) => `\x1b[K${line}\n`).join("")}\x1b[J\x1b[?7h`);
-    await new Promise<void>((resolve) => world.clock.after(refreshMs, resolve));
+    io.stdout.write(`\x1b[H\x1b[?7l${[...lines, problem].map((line) => `\x1b[K${line}\n`).join("")}\x1b[J\x1b[?7h`);
+    await new Promise<void>((resolve) => io.clock.after(refreshMs, resolve));
     try {
       report = await read();
       problem = "";

@@ -7,7 +7,7 @@ import { findCommand } from "../cli/find-command.js";
 import type { FlagTable, FlagValue, FlagValues } from "../cli/flag-table.js";
 import { helpFlag, usageText } from "../cli/help.js";
 import { parseArguments } from "../cli/parse-flags.js";
-import type { World } from "../world.js";
+import type { ProcessIo } from "../process-io.js";
 import { delFlags, buildDeleteRequest } from "./del.js";
 import { getFlags, buildRangeRequest } from "./get.js";
 import { putFlags, buildPutRequest } from "./put.js";
@@ -15,10 +15,9 @@ import { splitWords } from "./split-words.js";
 
 /**
  * Reads one line of a transaction: put, get or del with their arguments and flags.
- * @param world the process's I/O interface, for the usage text and for the warning before a range is deleted.
  * @throws CommandFailure
  */
-export async function parseOperation(line: string, world: World): Promise<RequestOp> {
+export async function parseOperation(line: string, io: ProcessIo): Promise<RequestOp> {
   const words = splitWords(line);
   if (words.length < 2) throw invalid(`invalid txn compare request: ${line}`);
   const { command, rest, path } = find(words, line);
@@ -27,7 +26,7 @@ export async function parseOperation(line: string, world: World): Promise<Reques
       return parseArguments(rest, { ...command.flags, help: helpFlag });
     } catch (error) {
       if (!(error instanceof CommandFailure)) throw error;
-      world.stderr.write(`${usageText([program, ...path.slice(1)])}\n`);
+      io.stderr.write(`${usageText([program, ...path.slice(1)])}\n`);
       throw invalid(`invalid txn request: ${line} (${error.message})`);
     }
   })();
@@ -42,7 +41,7 @@ export async function parseOperation(line: string, world: World): Promise<Reques
       return RequestOp.create({ request: { kind: "requestRange", value: RangeRequest.create(value) } });
     }
     default: {
-      const value = await buildDeleteRequest(parsed.args, valuesOf(delFlags, parsed.values), world);
+      const value = await buildDeleteRequest(parsed.args, valuesOf(delFlags, parsed.values), io);
       return RequestOp.create({ request: { kind: "requestDeleteRange", value: DeleteRangeRequest.create(value) } });
     }
   }

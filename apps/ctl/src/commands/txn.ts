@@ -8,7 +8,7 @@ import type { Forms } from "../output/forms.js";
 import { logLine } from "../output/log-line.js";
 import { messageJson } from "../output/json.js";
 import { printHeaderFields } from "../output/key-values.js";
-import type { World } from "../world.js";
+import type { ProcessIo } from "../process-io.js";
 import { ComparisonError, parseComparison } from "./comparison.js";
 import { delForms } from "./del.js";
 import { getForms } from "./get.js";
@@ -43,7 +43,7 @@ put key2 "some extra key"
     }
     const { timeoutMs } = context;
     const session = await context.connect();
-    const source = { lines: context.world.stdin.lines()[Symbol.asyncIterator](), world: context.world };
+    const source = { lines: context.io.stdin.lines()[Symbol.asyncIterator](), io: context.io };
     const prompt = (text: string) => {
       if (context.flags.interactive) context.printText((page) => page.line(text));
     };
@@ -58,37 +58,37 @@ put key2 "some extra key"
 });
 
 /** The lines of standard input, and the process's I/O interface, through which errors are reported. */
-type Source = { readonly lines: AsyncIterator<string>; readonly world: World };
+type Source = { readonly lines: AsyncIterator<string>; readonly io: ProcessIo };
 
 /**
  * Parses lines up to the next empty one. On a terminal, an invalid line can be typed again.
  * @throws CommandFailure, exit code 3, if the input ends before the empty line.
  */
 async function readPart<T>(
-  { lines, world }: Source,
+  { lines, io }: Source,
   name: string,
   read: (line: string) => T | Promise<T>,
 ): Promise<Awaited<T>[]> {
   const part: Awaited<T>[] = [];
   for (;;) {
     const { value, done } = await lines.next();
-    if (done === true || !value.endsWith("\n")) throw endedEarly(name, world);
+    if (done === true || !value.endsWith("\n")) throw endedEarly(name, io);
     const line = value.trim();
     if (line === "") return part;
     try {
       part.push(await read(line));
     } catch (error) {
-      if (!(error instanceof CommandFailure) || !world.stdin.isTerminal) throw error;
-      world.stderr.write(`Error: ${error.message}; this line is left out, type it again\n`);
+      if (!(error instanceof CommandFailure) || !io.stdin.isTerminal) throw error;
+      io.stderr.write(`Error: ${error.message}; this line is left out, type it again\n`);
     }
   }
 }
 
 /** The error is just "EOF", as in etcdctl, because scripts match it. A log line says which part is missing. */
-function endedEarly(part: string, world: World): CommandFailure {
+function endedEarly(part: string, io: ProcessIo): CommandFailure {
   const message = "the input ends before the transaction does";
   const fields = { missing: `an empty line after the ${part}; all three parts need one` };
-  world.stderr.write(logLine(world, { level: "warn", logger: "etcd-client", message, fields }));
+  io.stderr.write(logLine(io, { level: "warn", logger: "etcd-client", message, fields }));
   return new CommandFailure(ExitCode.InvalidInput, "EOF");
 }
 
@@ -102,7 +102,7 @@ function readCompare(line: string): Compare {
 }
 
 function readOperation(line: string, context: CommandContext<typeof txnFlags>): Promise<RequestOp> {
-  return parseOperation(line, context.world);
+  return parseOperation(line, context.io);
 }
 
 /** Returns a printer of the response for each --write-out format. */

@@ -10,8 +10,7 @@ export const version = defineCommand({
   short: "Prints the version of this program",
   group: "Utility commands",
   async run(context) {
-    // `world` is the process's I/O interface, which knows the name that the program was called by.
-    const { programName } = context.world;
+    const { programName } = context.io;
     context.printText((page) => {
       if (programName !== "etcdctl") page.line(`${programName} version: ${productVersion}`);
       page.line(`etcdctl version: ${etcdVersion}`).line(`API version: ${apiVersion}`);

@@ -3,7 +3,7 @@ import { ExitCode } from "../exit-codes.js";
 import type { FlagTable, FlagValues } from "../cli/flag-table.js";
 import { quoteText } from "../cli/go-values.js";
 import type { ParsedArguments } from "../cli/parse-flags.js";
-import type { World } from "../world.js";
+import type { ProcessIo } from "../process-io.js";
 
 /** Flags of a watch, on the command line and in a line of the interactive form. */
 export const watchFlags = {
@@ -27,13 +27,13 @@ export type WatchArguments = {
 };
 
 /**
- * Reads the key and the optional range end from the environment variables of `world`, the process's I/O interface.
+ * Reads the key and the optional range end from the environment variables.
  * @throws CommandFailure, exit code 128
  */
-export function readWatchVariables(world: World): readonly string[] {
+export function readWatchVariables(io: ProcessIo): readonly string[] {
   const [keyVariable, endVariable] = watchVariables;
-  const key = world.env[keyVariable] ?? "";
-  const end = world.env[endVariable] ?? "";
+  const key = io.env[keyVariable] ?? "";
+  const end = io.env[endVariable] ?? "";
   if (key === "" && end !== "") throw badArgument(`${keyVariable} is empty but got ${endVariable}=${quoteText(end)}`);
   return [key, end].filter((word) => word !== "");
 }

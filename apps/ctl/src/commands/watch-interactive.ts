@@ -21,8 +21,7 @@ type ActiveWatch = { readonly watch: Watch<Uint8Array, Uint8Array>; pendingProgr
 export async function watchInteractively(context: Context, envKeys: readonly string[]): Promise<never> {
   const session = await context.connect();
   const interactive = new InteractiveWatch(session, context, envKeys);
-  // `world` is the process's I/O interface.
-  const lines = context.world.stdin.lines()[Symbol.asyncIterator]();
+  const lines = context.io.stdin.lines()[Symbol.asyncIterator]();
   for (;;) {
     const { value, done } = await Promise.race([lines.next(), interactive.failed]);
     if (done === true || !value.endsWith("\n")) break;
@@ -119,7 +118,7 @@ class InteractiveWatch {
     try {
       parsed = parseArguments(argv, watchFlags);
     } catch (error) {
-      if (!(error instanceof CommandFailure) || this.#context.world.stdin.isTerminal)
+      if (!(error instanceof CommandFailure) || this.#context.io.stdin.isTerminal)
         return this.#reportInvalid(line, error);
       throw new CommandFailure(ExitCode.BadArguments, error.message);
     }

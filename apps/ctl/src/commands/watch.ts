@@ -17,8 +17,8 @@ ETCD_WATCH_VALUE in its environment. The key can also come from ${watchVariables
   flags: watchFlags,
   environmentVariables: watchVariables,
   async run(context) {
-    // The key and range end from the environment, if they are set. `world` is the process's I/O interface.
-    const envKeys = readWatchVariables(context.world);
+    // The key and range end from the environment, if they are set.
+    const envKeys = readWatchVariables(context.io);
     if (context.flags.interactive) return watchInteractively(context, envKeys);
     const watchArgs = parseWatchArguments(context, envKeys, context.flags.prefix);
     const session = await context.connect();

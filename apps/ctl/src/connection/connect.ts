@@ -3,7 +3,7 @@ import { reloading } from "@quorate/common/internal";
 import { CommandFailure } from "../command-failure.js";
 import { ExitCode } from "../exit-codes.js";
 import type { GlobalValues } from "../cli/global-flags.js";
-import type { World } from "../world.js";
+import type { ProcessIo } from "../process-io.js";
 import type { TransportOptions } from "./transport-options.js";
 import { requireUtf8Fields } from "./auth-text.js";
 import { findEndpoints } from "./endpoints.js";
@@ -21,22 +21,21 @@ const pingEveryMsMin = 10_000;
 
 /**
  * Makes the client that the global flags describe. Nothing is connected yet.
- * @param world the process's I/O interface: files, DNS, clock, transports and the password prompt.
  * @throws CommandFailure for settings that cannot be used.
  */
 export async function openSession(
   globals: GlobalValues,
   isGiven: (flag: string) => boolean,
-  world: World,
+  io: ProcessIo,
 ): Promise<Session> {
-  const endpoints = await findEndpoints(globals, world);
+  const endpoints = await findEndpoints(globals, io);
   const dialMs = globals["dial-timeout"];
   const currentTls = reloading(
-    () => readTlsSettings(globals, isGiven, world),
-    () => world.clock.nowMs(),
+    () => readTlsSettings(globals, isGiven, io),
+    () => io.clock.nowMs(),
   );
   // There is a guard only in a member's container, where a large response could get the member OOM-killed.
-  const guard = responseGuard(world);
+  const guard = responseGuard(io);
   const options: TransportOptions = {
     tls: currentTls(),
     currentTls,
@@ -46,19 +45,19 @@ export async function openSession(
       timeoutMs: Math.max(1, globals["keepalive-timeout"]),
     },
     requestBytesMax: bytesMax(globals["max-request-bytes"], requestBytesMaxDefault),
-    responseBytesMax: bytesMax(globals["max-recv-bytes"], Math.min(responseBytesMaxDefault, responseBytesMax(world))),
+    responseBytesMax: bytesMax(globals["max-recv-bytes"], Math.min(responseBytesMaxDefault, responseBytesMax(io))),
     isLimitedByMemory: guard !== undefined && globals["max-recv-bytes"] <= 0n,
     guard,
   };
-  const credentials = await readCredentials(globals, world);
+  const credentials = await readCredentials(globals, io);
   requireUtf8Fields(credentials ?? {});
   const fallbackTimeoutMs = Math.max(fallbackTimeoutMsMin, globals["command-timeout"]);
   try {
     const client = createClient(
       { endpoints, credentials, attemptsMax: Number.MAX_SAFE_INTEGER, timeoutMs: fallbackTimeoutMs },
-      { clock: world.clock, transport: (endpoint) => world.openTransport(endpoint, options) },
+      { clock: io.clock, transport: (endpoint) => io.openTransport(endpoint, options) },
     );
-    return new Session(client, endpoints, { fallbackTimeoutMs, isTraced: globals.trace, credentials }, world);
+    return new Session(client, endpoints, { fallbackTimeoutMs, isTraced: globals.trace, credentials }, io);
   } catch (error) {
     if (!(error instanceof ClientError)) throw error;
     throw new CommandFailure(ExitCode.BadArguments, error.message, { cause: error });
@@ -70,7 +69,7 @@ function bytesMax(flag: bigint, ifZero: number): number {
 }
 
 /** A token takes precedence over a user name. An empty name or password means that the client does not log in. */
-async function readCredentials(globals: GlobalValues, world: World): Promise<Credentials | undefined> {
+async function readCredentials(globals: GlobalValues, io: ProcessIo): Promise<Credentials | undefined> {
   const { user, password } = globals;
   const token = globals["auth-jwt-token"];
   if (token !== "") return { token };
@@ -79,7 +78,7 @@ async function readCredentials(globals: GlobalValues, world: World): Promise<Cre
   const colon = user.indexOf(":");
   const login =
     colon < 0
-      ? { user, password: await world.prompt("Password: ", { isSecret: true }) }
+      ? { user, password: await io.prompt("Password: ", { isSecret: true }) }
       : { user: user.slice(0, colon), password: user.slice(colon + 1) };
   return login.user === "" || login.password === "" ? undefined : login;
 }

@@ -3,7 +3,7 @@
 import { rpcs, streamRpcs } from "@quorate/client";
 import { messages, services } from "@quorate/proto";
 import { memoryCheck, availableMemoryBytes } from "../cli/shared-container.js";
-import type { World } from "../world.js";
+import type { ProcessIo } from "../process-io.js";
 import type { ResponseGuard } from "./transport-options.js";
 import { wireFields } from "./wire-fields.js";
 
@@ -16,14 +16,11 @@ const encodedCopies = 3;
 /** Responses up to this size are accepted without an estimate. */
 const uncheckedBytesMax = 32 * 1024;
 
-/**
- * @param world the process's I/O interface, which reports the available memory.
- * @returns undefined unless this process shares a memory limit with a member.
- */
-export function responseGuard(world: World): ResponseGuard | undefined {
-  if (!Number.isFinite(availableMemoryBytes(world))) return undefined;
+/** @returns undefined unless this process shares a memory limit with a member. */
+export function responseGuard(io: ProcessIo): ResponseGuard | undefined {
+  if (!Number.isFinite(availableMemoryBytes(io))) return undefined;
   return {
-    received: memoryCheck(world),
+    received: memoryCheck(io),
     fits(path, message) {
       // `get` decodes one pair at a time, and other commands read ranges in pages.
       if (message.length <= uncheckedBytesMax || path === rpcs.range.path || path === streamRpcs.rangeStream.path)
@@ -31,7 +28,7 @@ export function responseGuard(world: World): ResponseGuard | undefined {
       const method = services.get(path.split("/")[1] ?? "")?.methods.find((one) => one.path === path);
       const fields = countFields(method?.response ?? "", message) * (method?.name === "Watch" ? watchCopies : 1);
       const copies = method?.name === "Snapshot" ? 0 : encodedCopies;
-      return fields * fieldBytes + copies * message.length <= availableMemoryBytes(world);
+      return fields * fieldBytes + copies * message.length <= availableMemoryBytes(io);
     },
   };
 }

@@ -4,7 +4,7 @@ import { type CallOptions, type Client, ClientError, type Credentials, type Rpc 
 import { StatusCode } from "@quorate/client/internal";
 import { formatGoDuration } from "@quorate/common/internal";
 import { logLine } from "../output/log-line.js";
-import type { World } from "../world.js";
+import type { ProcessIo } from "../process-io.js";
 import { type OpenStream, retryingStream, type StreamTimeouts } from "./retrying-stream.js";
 import { deadlineText, errorText, statusText } from "./go-error.js";
 
@@ -21,8 +21,7 @@ export class Session {
   readonly fallbackTimeoutMs: number;
   readonly credentials: Credentials | undefined;
   readonly #endpoints: readonly string[];
-  /** The process's I/O interface, for the clock and the log. */
-  readonly #world: World;
+  readonly #io: ProcessIo;
   readonly #isTraced: boolean;
   readonly #traceIds: string[] = [];
 
@@ -34,14 +33,14 @@ export class Session {
       readonly isTraced?: boolean;
       readonly credentials?: Credentials | undefined;
     },
-    world: World,
+    io: ProcessIo,
   ) {
     this.#isTraced = options.isTraced ?? false;
     this.client = client;
     this.credentials = options.credentials;
     this.fallbackTimeoutMs = options.fallbackTimeoutMs;
     this.#endpoints = endpoints;
-    this.#world = world;
+    this.#io = io;
   }
 
   /** The W3C trace IDs of the requests sent so far. Empty without --trace. */
@@ -103,7 +102,7 @@ export class Session {
     const { timeoutMs, signal, allowsSlowStart = false } = options;
     const timeouts = { timeoutMs, signal, allowsSlowStart, fallbackTimeoutMs: this.fallbackTimeoutMs };
     try {
-      yield* retryingStream(open, timeouts, this.#world.clock);
+      yield* retryingStream(open, timeouts, this.#io.clock);
     } catch (error) {
       throw timeoutMs === undefined ? this.explainNoResponse(error) : error;
     }
@@ -154,7 +153,7 @@ export class Session {
       ...outcome,
     };
     const message = "retrying of unary invoker failed";
-    this.#world.stderr.write(logLine(this.#world, { level: "warn", logger: "etcd-client", message, fields }));
+    this.#io.stderr.write(logLine(this.#io, { level: "warn", logger: "etcd-client", message, fields }));
   }
 }
 

@@ -4,18 +4,18 @@ import { CommandFailure } from "../command-failure.js";
 import { ExitCode } from "../exit-codes.js";
 import type { GlobalValues } from "../cli/global-flags.js";
 import { logLine } from "../output/log-line.js";
-import type { World } from "../world.js";
+import type { ProcessIo } from "../process-io.js";
 import type { TlsSettings } from "./transport-options.js";
 
 /**
- * Reads the files that the TLS flags name, through `world`, the process's I/O interface.
+ * Reads the files that the TLS flags name.
  * @returns undefined if no flag enables TLS. Only https endpoints use TLS in that case.
  * @throws CommandFailure, exit code 128, for files that cannot be read or used.
  */
 export function readTlsSettings(
   globals: GlobalValues,
   isGiven: (flag: string) => boolean,
-  world: World,
+  io: ProcessIo,
 ): TlsSettings | undefined {
   const { cert, key, cacert } = globals;
   for (const [flag, value] of Object.entries({ cert, key, cacert })) {
@@ -27,14 +27,14 @@ export function readTlsSettings(
     throw badArgument(`KeyFile and CertFile must both be present[key: ${key}, cert: ${cert}]`);
   }
   return {
-    ...(cert === "" ? {} : readKeyPair(cert, key, world)),
-    ...(cacert === "" ? {} : { ca: readCaBundle(cacert, world) }),
+    ...(cert === "" ? {} : readKeyPair(cert, key, io)),
+    ...(cacert === "" ? {} : { ca: readCaBundle(cacert, io) }),
     ...(skipVerify ? { insecureSkipVerify: true } : {}),
   };
 }
 
-function readKeyPair(cert: string, key: string, world: World): { cert: Uint8Array; key: Uint8Array } {
-  const files = { certificate: readFile(cert, world), key: readFile(key, world) };
+function readKeyPair(cert: string, key: string, io: ProcessIo): { cert: Uint8Array; key: Uint8Array } {
+  const files = { certificate: readFile(cert, io), key: readFile(key, io) };
   try {
     const material = readTlsFiles(files);
     return { cert: Buffer.from(material.cert ?? ""), key: Buffer.from(material.key ?? "") };
@@ -44,8 +44,8 @@ function readKeyPair(cert: string, key: string, world: World): { cert: Uint8Arra
   }
 }
 
-function readCaBundle(path: string, world: World): Uint8Array {
-  const authorities = readFile(path, world);
+function readCaBundle(path: string, io: ProcessIo): Uint8Array {
+  const authorities = readFile(path, io);
   try {
     return Buffer.from(readTlsFiles({ authorities }).ca ?? "");
   } catch (error) {
@@ -55,7 +55,7 @@ function readCaBundle(path: string, world: World): Uint8Array {
     // etcdctl parses every PEM block, even a key, as a certificate. Its message is kept, and the reason is logged.
     const fields = { file: path, error: error.fault.reason };
     const entry = { level: "warn", logger: "etcd-client", message: "cannot use the CA bundle", fields } as const;
-    world.stderr.write(logLine(world, entry));
+    io.stderr.write(logLine(io, entry));
     throw new CommandFailure(ExitCode.BadArguments, "x509: malformed tbs certificate", { cause: error });
   }
 }
@@ -64,9 +64,9 @@ function containsPemBlock(bytes: Uint8Array): boolean {
   return new TextDecoder().decode(bytes).includes("-----BEGIN ");
 }
 
-function readFile(path: string, world: World): TlsFile {
+function readFile(path: string, io: ProcessIo): TlsFile {
   try {
-    return { name: path, bytes: world.readFile(path) };
+    return { name: path, bytes: io.readFile(path) };
   } catch (error) {
     throw new CommandFailure(ExitCode.BadArguments, `open ${path}: ${systemErrorText(error)}`, { cause: error });
   }

@@ -1,15 +1,15 @@
 import type { LogFields, Logger } from "@quorate/common";
-import type { World } from "../world.js";
+import type { ProcessIo } from "../process-io.js";
 
 /**
  * Returns a logger that writes human-readable lines to standard error: time, level, message and JSON fields, separated
- * by tabs. `world` is the process's I/O interface.
+ * by tabs.
  */
-export function consoleLog(world: World): Logger & { panic: Logger["error"] } {
+export function consoleLog(io: ProcessIo): Logger & { panic: Logger["error"] } {
   const write =
     (level: string) =>
     (message: string, fields: LogFields = {}): void =>
-      world.stderr.write(`${world.now().toISOString()}\t${level}\t${message}\t${JSON.stringify(fields)}\n`);
+      io.stderr.write(`${io.now().toISOString()}\t${level}\t${message}\t${JSON.stringify(fields)}\n`);
   return {
     debug: () => {},
     info: write("info"),
@@ -20,11 +20,11 @@ export function consoleLog(world: World): Logger & { panic: Logger["error"] } {
   };
 }
 
-/** Adapts `world.clock` to the clock interface of the storage packages. */
-export function clockOf(world: World) {
+/** Adapts `io.clock` to the clock interface of the storage packages. */
+export function clockOf(io: ProcessIo) {
   return {
-    monotonicMs: () => world.clock.nowMs(),
-    wallMs: () => world.now().getTime(),
-    after: (delayMs: number, run: () => void) => world.clock.after(delayMs, run),
+    monotonicMs: () => io.clock.nowMs(),
+    wallMs: () => io.now().getTime(),
+    after: (delayMs: number, run: () => void) => io.clock.after(delayMs, run),
   };
 }

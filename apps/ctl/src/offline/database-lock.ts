@@ -6,7 +6,7 @@ import { type DirectoryLock, lockDirectory, WalError } from "@quorate/wal";
 import { CommandFailure } from "../command-failure.js";
 import { ExitCode } from "../exit-codes.js";
 import { timerDelayMs } from "../timer-delay.js";
-import type { World } from "../world.js";
+import type { ProcessIo } from "../process-io.js";
 import { clockOf, consoleLog } from "./console-log.js";
 
 const retryMs = 50;
@@ -14,8 +14,7 @@ const timedOut = Symbol("the time to wait is over");
 
 /** How a command waits for files that a member may have open. */
 export type LockOptions = Readonly<{
-  /** The process's I/O interface, for the clock and standard error. */
-  world: World;
+  io: ProcessIo;
   /** If undefined, the command waits without a limit. */
   timeoutMs: number | undefined;
   /** Imitates the panic of the same etcdutl command on a timeout: "logged" with its log lines, "bare" without them. */
@@ -33,18 +32,18 @@ export async function withDatabaseLock<T>(
   lockOptions: LockOptions,
   work: () => Promise<T> | T,
 ): Promise<T> {
-  const { world, timeoutMs, isExclusive } = lockOptions;
+  const { io, timeoutMs, isExclusive } = lockOptions;
   const limit = timeoutMs === undefined ? undefined : AbortSignal.timeout(timerDelayMs(timeoutMs));
   // There are two locks: `lock` is on the member's directory, and `unlock` releases the one on the database file.
   let lock: DirectoryLock | undefined;
   let unlock: (() => void) | undefined;
   try {
-    lock = await lockMemberDirectory(database, world, limit);
+    lock = await lockMemberDirectory(database, io, limit);
     for (;;) {
       unlock = tryLockDatabase({ database, isExclusive });
       if (unlock !== undefined) break;
       if (limit?.aborted === true) throw timedOut;
-      await new Promise<void>((wake) => world.clock.after(retryMs, wake));
+      await new Promise<void>((wake) => io.clock.after(retryMs, wake));
     }
   } catch (error) {
     lock?.release();
@@ -65,13 +64,13 @@ export async function withDatabaseLock<T>(
  */
 async function lockMemberDirectory(
   database: string,
-  world: World,
+  io: ProcessIo,
   signal: AbortSignal | undefined,
 ): Promise<DirectoryLock> {
   const path = resolve(database);
   const member = dirname(dirname(path));
   if (!path.endsWith("/snap/db") || !isLockable(`${member}/lock`)) return { path: database, release: () => {} };
-  return lockDirectory(member, { clock: clockOf(world), logger: silentLogger, lockFile }, { signal });
+  return lockDirectory(member, { clock: clockOf(io), logger: silentLogger, lockFile }, { signal });
 }
 
 /** On a read-only mount no lock can be taken, and no member can start. */
@@ -88,16 +87,16 @@ function isAborted(error: unknown): boolean {
   return error instanceof WalError && error.fault.code === "wal/lock-aborted";
 }
 
-function lockTimeoutFailure(path: string, { world, etcdPanic }: LockOptions): CommandFailure {
+function lockTimeoutFailure(path: string, { io, etcdPanic }: LockOptions): CommandFailure {
   if (etcdPanic === undefined) {
     const advice = "stop the member first, or use quoratectl while it runs";
     return new CommandFailure(ExitCode.BadConnection, `a member is using ${path}: ${advice}`);
   }
   if (etcdPanic === "logged") {
-    const log = consoleLog(world);
+    const log = consoleLog(io);
     log.error(`failed to lock db file (${path}), readonly: false, error: timeout`);
     log.panic("failed to open database", { path, error: "timeout" });
   }
-  world.stderr.write("panic: failed to open database\n");
+  io.stderr.write("panic: failed to open database\n");
   return new CommandFailure(ExitCode.BadConnection, "a member has the database open", { display: "silent" });
 }

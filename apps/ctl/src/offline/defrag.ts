@@ -10,7 +10,7 @@ import { RealDisk } from "@quorate/wal/internal";
 import { CommandFailure } from "../command-failure.js";
 import { ExitCode } from "../exit-codes.js";
 import { defineCommand } from "../cli/command.js";
-import type { World } from "../world.js";
+import type { ProcessIo } from "../process-io.js";
 import { clockOf, consoleLog } from "./console-log.js";
 import { withFileFailures } from "./file-failure.js";
 import { requireFlags, lockTimeoutMs } from "./offline-flags.js";
@@ -27,25 +27,24 @@ export const defrag = defineCommand({
   flags: { "data-dir": { kind: "string", help: "data directory of the member (required)" } },
   async run(context) {
     requireFlags(context, "data-dir");
-    // `world` provides all I/O of the process, including its clock, so that tests can replace it.
-    const { world } = context;
+    const { io } = context;
     const dataDir = context.flags["data-dir"];
     const { database } = memberPaths(dataDir);
     if (!hasDatabase(dataDir)) {
       const reason = `stat ${database}: no such file or directory`;
       throw new CommandFailure(ExitCode.Error, `Failed to defragment etcd data[${dataDir}] (${reason})`);
     }
-    const log = consoleLog(world);
+    const log = consoleLog(io);
     await withFileFailures(() =>
       withDatabaseLock(
         database,
         // On a lock timeout, `etcdPanic` imitates the log lines and the panic of etcdutl.
-        { world, timeoutMs: lockTimeoutMs(context), etcdPanic: "logged", isExclusive: true },
+        { io, timeoutMs: lockTimeoutMs(context), etcdPanic: "logged", isExclusive: true },
         async () => {
           const { kind } = inspectDataDir(dataDir, "");
           await (kind === "quorate"
-            ? defragmentSqlite(database, world, log)
-            : defragmentBbolt(realpathSync(database), world, log));
+            ? defragmentSqlite(database, io, log)
+            : defragmentBbolt(realpathSync(database), io, log));
         },
       ),
     );
@@ -53,18 +52,18 @@ export const defrag = defineCommand({
   },
 });
 
-async function defragmentSqlite(path: string, world: World, log: Logger): Promise<void> {
+async function defragmentSqlite(path: string, io: ProcessIo, log: Logger): Promise<void> {
   let failure: Error | undefined;
   const fatal = (error: Error): void => {
     failure ??= error;
   };
   const store = openMvcc(
     { path, storeThread: false, lock: false, compactionSleepMs: 0 },
-    { clock: clockOf(world), logger: log, meter: silentMeter, fatal },
+    { clock: clockOf(io), logger: log, meter: silentMeter, fatal },
   );
   try {
     await withSizeLog(
-      { path, world, log },
+      { path, io, log },
       () => store.size(),
       () => store.defragment(),
     );
@@ -80,11 +79,11 @@ async function defragmentSqlite(path: string, world: World, log: Logger): Promis
 /**
  * Defragments an etcd (bbolt) database: writes a compact copy, and renames it over the original once it is complete.
  */
-async function defragmentBbolt(path: string, world: World, log: Logger): Promise<void> {
+async function defragmentBbolt(path: string, io: ProcessIo, log: Logger): Promise<void> {
   const temporaryPath = `${path}.tmp.defrag`;
   const size = (): Size => ({ totalBytes: statSync(path).size, inUseBytes: statSync(path).size });
   try {
-    await withSizeLog({ path, world, log }, size, async () => {
+    await withSizeLog({ path, io, log }, size, async () => {
       writeFileSync(temporaryPath, "", { mode: 0o600 });
       const database = openDatabaseFile(path);
       try {
@@ -107,12 +106,12 @@ async function defragmentBbolt(path: string, world: World, log: Logger): Promise
 }
 
 async function withSizeLog(
-  { path, world, log }: { path: string; world: World; log: Logger },
+  { path, io, log }: { path: string; io: ProcessIo; log: Logger },
   size: () => Size,
   work: () => Promise<void>,
 ): Promise<void> {
   const before = size();
-  const startMs = world.clock.nowMs();
+  const startMs = io.clock.nowMs();
   log.info("defragmenting", { path, ...sizeFields(before) });
   await work();
   const after = size();
@@ -121,7 +120,7 @@ async function withSizeLog(
     "current-db-size-bytes-diff": after.totalBytes - before.totalBytes,
     "current-db-size-in-use-bytes-diff": after.inUseBytes - before.inUseBytes,
     ...sizeFields(after),
-    took: formatGoDuration(world.clock.nowMs() - startMs),
+    took: formatGoDuration(io.clock.nowMs() - startMs),
   });
 }
 

@@ -29,8 +29,7 @@ Nothing is modified. Changes that are only in the WAL are not counted.`,
     },
   },
   async run(context) {
-    // `world` provides all I/O of the process, including its clock, so that tests can replace it.
-    const { args, flags, world } = context;
+    const { args, flags, io } = context;
     const [given = "", prefix = ""] = args;
     if (given === "" || args.length > 2) {
       throw badArguments("du command needs a data directory or a snapshot, and at most one prefix");
@@ -38,12 +37,12 @@ Nothing is modified. Changes that are only in the WAL are not counted.`,
     const query = duRequest(prefix, flags);
     checkOutputFormat(context.globals["write-out"]);
     const quotaBytes = Math.max(0, Number(flags["quota-backend-bytes"] || quotaBytesDefault));
-    const progress = new Progress(world);
+    const progress = new Progress(io);
     const onProgress = (fraction: number): void => progress.show(() => `scanning, ${Math.floor(100 * fraction)}%`);
     const report = await withFileFailures(() => {
       const isDirectory = statSync(given, { throwIfNoEntry: false })?.isDirectory() === true;
       const path = isDirectory ? memberPaths(given, undefined).database : given;
-      return withDatabaseLock(path, { world, timeoutMs: lockTimeoutMs(context) }, () =>
+      return withDatabaseLock(path, { io, timeoutMs: lockTimeoutMs(context) }, () =>
         readDatabase(path, ({ dataBytes }, openedPath) =>
           usageMessageOf(usageOf(openedPath, query, onProgress), { databaseBytes: dataBytes, quotaBytes }),
         ),

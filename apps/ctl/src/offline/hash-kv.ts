@@ -26,10 +26,9 @@ The file may be a snapshot, or the database of a stopped member (member/snap/db)
     const [path = ""] = context.args;
     checkOutputFormat(context.globals["write-out"]);
     const revision = context.flags.rev === 0n ? undefined : Number(context.flags.rev);
-    // On a lock timeout, `etcdPanic: "bare"` imitates the panic message of etcdutl, without log lines. `world` is the
-    // process's I/O interface.
+    // On a lock timeout, `etcdPanic: "bare"` imitates the panic message of etcdutl, without log lines.
     const result = await withFileFailures(() =>
-      withDatabaseLock(path, { world: context.world, timeoutMs: lockTimeoutMs(context), etcdPanic: "bare" }, () =>
+      withDatabaseLock(path, { io: context.io, timeoutMs: lockTimeoutMs(context), etcdPanic: "bare" }, () =>
         readDatabase(path, (database) => hashKvOf(database, revision)),
       ),
     );

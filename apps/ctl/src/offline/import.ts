@@ -26,9 +26,8 @@ be imported.`,
     requireArguments(context, 1);
     requireFlags(context, "data-dir");
     if (context.flags["data-dir"] === "") throw new CommandFailure(ExitCode.Error, "--data-dir names no directory");
-    // `world` provides all I/O of the process, including its clock, so that tests can replace it.
-    const { flags, world } = context;
-    const progress = new Progress(world);
+    const { flags, io } = context;
+    const progress = new Progress(io);
     const orNone = (path: string): string | undefined => (path === "" ? undefined : path);
     const { member, cluster, revision, entriesInLog } = await withFileFailures(() =>
       importEtcd(
@@ -38,7 +37,7 @@ be imported.`,
           skipsV2Keys: flags["skip-v2-keys"],
           onProgress: (changes) => progress.show(() => `${changes} changes taken over`),
         },
-        { clock: clockOf(world), logger: consoleLog(world) },
+        { clock: clockOf(io), logger: consoleLog(io) },
       )
         .catch((error: unknown) => {
           throw flags["from-wal-dir"] === "" ? withWalAdvice(error) : error;

@@ -38,14 +38,13 @@ With --as-etcd the entries are written as WAL files in etcd's format, for tools 
   },
   async run(context) {
     requireFlags(context, "data-dir");
-    // `world` is the process's I/O interface, whose clock times the wait for the lock.
-    const { flags, world } = context;
+    const { flags, io } = context;
     const form = checkOutputFormat(offlineValues(context)["write-out"]);
     if (form !== "json" && form !== "simple") {
       throw new CommandFailure(ExitCode.BadFeature, `${form} not supported as output format`);
     }
     const paths = memberPaths(flags["data-dir"], flags["wal-dir"] === "" ? undefined : flags["wal-dir"]);
-    const lockOptions = { world, timeoutMs: lockTimeoutMs(context) };
+    const lockOptions = { io, timeoutMs: lockTimeoutMs(context) };
     const found = await withFileFailures(() =>
       withDatabaseLock(paths.database, lockOptions, () => readMemberLog(paths.log)),
     );

@@ -37,10 +37,9 @@ An etcd data directory is not modified: migrate it with etcd's etcdutl. "import"
       throw badArguments(`target version ${JSON.stringify(target)} not supported. ${bound} "${limit}"`);
     }
     const { database } = memberPaths(context.flags["data-dir"]);
-    // On a lock timeout, `etcdPanic` imitates the log lines and the panic of etcdutl. `world` is the process's I/O
-    // interface.
-    const lockOptions = { world: context.world, timeoutMs: lockTimeoutMs(context), etcdPanic: "logged" } as const;
-    const log = consoleLog(context.world);
+    // On a lock timeout, `etcdPanic` imitates the log lines and the panic of etcdutl.
+    const lockOptions = { io: context.io, timeoutMs: lockTimeoutMs(context), etcdPanic: "logged" } as const;
+    const log = consoleLog(context.io);
     const change = await withFileFailures(() =>
       withDatabaseLock(database, lockOptions, () => setVersion(database, `${target}.0`, log)),
     );

@@ -20,8 +20,7 @@ stay the same. The original is only read, and nothing is overwritten.`,
   async run(context) {
     requireArguments(context, 1);
     requireFlags(context, "etcd-version", "output");
-    // `world` provides all I/O of the process, including its clock, so that tests can replace it.
-    const { flags, world } = context;
+    const { flags, io } = context;
     const [path = ""] = context.args;
     const etcdMinor = parseEtcdVersion(flags["etcd-version"]);
     if (flags.output === "") throw badArguments("--output needs a file name");
@@ -30,7 +29,7 @@ stay the same. The original is only read, and nothing is overwritten.`,
       checkIntegrity(path, path);
       // The database to convert already exists, so `build` only returns its path.
       const work = { build: async () => path, throwIfInterrupted: async () => {}, etcdMinor };
-      return writeSnapshotFile(flags.output, work, { world, clock: clockOf(world) });
+      return writeSnapshotFile(flags.output, work, { io, clock: clockOf(io) });
     });
     return {
       simple: (page) => page.line(`Snapshot for etcd 3.${etcdMinor} saved at ${flags.output}`),

@@ -23,10 +23,9 @@ const status = defineCommand({
     const [path = ""] = context.args;
     if (context.args.length !== 1) throw badArguments("snapshot status requires exactly one argument");
     checkOutputFormat(offlineValues(context)["write-out"]);
-    // `world` is the process's I/O interface, whose clock times the wait for the lock.
     const found = await withFileFailures(() => {
       checkFile(path);
-      return withDatabaseLock(path, { world: context.world, timeoutMs: undefined }, () => read(path));
+      return withDatabaseLock(path, { io: context.io, timeoutMs: undefined }, () => read(path));
     });
     const { hash, revision, totalKeys, bytes } = found;
     const version = found.storageVersion ?? "";
@@ -71,12 +70,12 @@ const restore = defineCommand({
   ...restoreSpec,
   async run(context) {
     const [path = ""] = context.args;
-    const { flags, world } = context;
+    const { flags, io } = context;
     if (context.args.length !== 1) throw badArguments("snapshot restore requires exactly one argument");
     const bump = revisionBumpOf(flags);
     const target = targetDirectoriesOf(flags);
-    const log = consoleLog(world);
-    const progress = new Progress(world);
+    const log = consoleLog(io);
+    const progress = new Progress(io);
     const identity = await deriveIdentity(flags, log);
     await withFileFailures(async () => {
       checkTarget(target);
@@ -99,7 +98,7 @@ const restore = defineCommand({
           bumpRevision: bump > 0 ? bump : undefined,
           onProgress: (changes) => progress.show(() => `${changes} changes restored`),
         },
-        { clock: clockOf(world), logger: log },
+        { clock: clockOf(io), logger: log },
       ).finally(() => progress.end());
       log.info("Trimming membership information from the backend...");
       for (const { id, peerUrls } of identity.members) {

@@ -18,10 +18,9 @@ The exit code is 1 when something is wrong.`,
   },
   async run(context) {
     requireFlags(context, "data-dir");
-    // `world` is the process's I/O interface, whose clock times the wait for the lock.
-    const { flags, world } = context;
+    const { flags, io } = context;
     const paths = memberPaths(flags["data-dir"], flags["wal-dir"] === "" ? undefined : flags["wal-dir"]);
-    const lockOptions = { world, timeoutMs: lockTimeoutMs(context) };
+    const lockOptions = { io, timeoutMs: lockTimeoutMs(context) };
     const findings = await withFileFailures(() =>
       withDatabaseLock(paths.database, lockOptions, () => verifyMember(paths, failureText)),
     );

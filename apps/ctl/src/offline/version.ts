@@ -6,8 +6,7 @@ export const version = defineCommand({
   name: "version",
   short: "Prints the version of this program",
   async run(context) {
-    // `world` is the process's I/O interface, which knows the name that the program was called by.
-    const { programName } = context.world;
+    const { programName } = context.io;
     context.printText((page) => {
       if (programName !== "etcdutl") page.line(`${programName} version: ${productVersion}`);
       page.line(`etcdutl version: ${etcdVersion}`).line(`API version: ${apiVersion}`);

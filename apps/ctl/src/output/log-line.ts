@@ -1,4 +1,4 @@
-import type { World } from "../world.js";
+import type { ProcessIo } from "../process-io.js";
 
 /** A log entry without its timestamp. */
 export type LogEntry = {
@@ -8,9 +8,9 @@ export type LogEntry = {
   readonly fields: Readonly<Record<string, string | number>>;
 };
 
-/** Formats an entry as one line of JSON, like the zap logger of etcd's tools. `world` provides the current time. */
-export function logLine(world: World, entry: LogEntry): string {
+/** Formats an entry as one line of JSON, like the zap logger of etcd's tools. */
+export function logLine(io: ProcessIo, entry: LogEntry): string {
   const { level, logger, message, fields } = entry;
-  const ts = world.now().toISOString().replace("Z", "+0000");
+  const ts = io.now().toISOString().replace("Z", "+0000");
   return `${JSON.stringify({ level, ts, ...(logger === undefined ? {} : { logger }), msg: message, ...fields })}\n`;
 }

@@ -1,4 +1,4 @@
-import type { OutputStream, World } from "../world.js";
+import type { OutputStream, ProcessIo } from "../process-io.js";
 
 /** Replaces the control characters in untrusted text, so that it cannot send escape sequences to the terminal. */
 export function sanitizeForTerminal(text: string): string {
@@ -7,19 +7,19 @@ export function sanitizeForTerminal(text: string): string {
 }
 
 /** Whether a stream is a terminal that supports ANSI escape sequences. */
-export function isAnsiTerminal(stream: OutputStream, { env }: Pick<World, "env">): boolean {
+export function isAnsiTerminal(stream: OutputStream, { env }: Pick<ProcessIo, "env">): boolean {
   return stream.isTerminal === true && !["", "dumb"].includes(env.TERM ?? "");
 }
 
 const styles = { bold: "1", alarm: "1;31" } as const;
 
-/** Adds ANSI styling, unless the stream is not such a terminal or the environment (`world.env`) sets NO_COLOR. */
+/** Adds ANSI styling, unless the stream is not such a terminal or the environment (`io.env`) sets NO_COLOR. */
 export function styled(
   text: string,
   style: keyof typeof styles,
   stream: OutputStream,
-  world: Pick<World, "env">,
+  io: Pick<ProcessIo, "env">,
 ): string {
-  const isWanted = (world.env.NO_COLOR ?? "") === "" && isAnsiTerminal(stream, world);
+  const isWanted = (io.env.NO_COLOR ?? "") === "" && isAnsiTerminal(stream, io);
   return isWanted ? `\x1b[${styles[style]}m${text}\x1b[0m` : text;
 }

@@ -1,6 +1,6 @@
 import type { ChildProcess } from "node:child_process";
 import { systemErrorText } from "../connection/tls-settings.js";
-import type { ChildEnd, ProgramOptions } from "../world.js";
+import type { ChildEnd, ProgramOptions } from "../process-io.js";
 
 /** Runs a program with this program's output streams. */
 export async function runProgram(argv: readonly string[], options: ProgramOptions): Promise<ChildEnd> {

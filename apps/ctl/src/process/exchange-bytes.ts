@@ -3,13 +3,13 @@ import { parseEndpoint } from "@quorate/client/internal";
 import { openSocket } from "@quorate/transport/internal";
 import { memberTarget } from "../connection/member-target.js";
 import { timerDelayMs } from "../timer-delay.js";
-import type { World } from "../world.js";
+import type { ProcessIo } from "../process-io.js";
 
 /**
  * Sends raw bytes and returns the first chunk of the response. Only its protocol matters, so the server's certificate
  * is not verified.
  */
-export const exchangeBytes: NonNullable<World["exchangeBytes"]> = async (
+export const exchangeBytes: NonNullable<ProcessIo["exchangeBytes"]> = async (
   url,
   settings,
   { protocol, text, timeoutMs },

@@ -3,7 +3,7 @@ import { httpGet } from "@quorate/transport/internal";
 import { memberTarget } from "../connection/member-target.js";
 import type { TlsSettings } from "../connection/transport-options.js";
 import { timerDelayMs } from "../timer-delay.js";
-import type { HttpResponse } from "../world.js";
+import type { HttpResponse } from "../process-io.js";
 
 const bodyBytesMax = 64 * 1024 * 1024;
 

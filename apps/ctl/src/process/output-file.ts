@@ -1,6 +1,6 @@
 import { closeSync, fsyncSync, openSync, renameSync, rmSync, writeSync } from "node:fs";
 import { dirname } from "node:path";
-import type { OutputFile } from "../world.js";
+import type { OutputFile } from "../process-io.js";
 
 /** Creates a file that only its owner can read, replacing any existing one. @throws Error as node:fs does. */
 export function createFile(path: string): OutputFile {

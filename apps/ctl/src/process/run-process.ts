@@ -2,8 +2,8 @@ import { exitDespiteLookups } from "@quorate/common/internal";
 import { ExitCode } from "../exit-codes.js";
 import type { Command } from "../cli/command.js";
 import { runCommandLine, unexpectedErrorText } from "../cli/run.js";
-import type { World } from "../world.js";
-import { commandLine, ignoresSighup, realWorld } from "./real-world.js";
+import type { ProcessIo } from "../process-io.js";
+import { commandLine, ignoresSighup, realProcessIo } from "./real-process-io.js";
 import { availableMemoryBesideMember } from "./available-memory.js";
 
 /**
@@ -15,15 +15,14 @@ import { availableMemoryBesideMember } from "./available-memory.js";
 export function runProcess(
   program: (name: string, argv: readonly string[]) => Command,
   defaultName: string,
-  offlinePorts: Pick<World, "tuneForArchive" | "loadBackupReader"> = {},
+  offlinePorts: Pick<ProcessIo, "tuneForArchive" | "loadBackupReader"> = {},
 ): void {
   const { programName, argv } = commandLine(defaultName);
-  // The world is the interface through which commands do all their I/O.
-  const world = { ...realWorld(programName), availableMemoryBytes: availableMemoryBesideMember, ...offlinePorts };
+  const io = { ...realProcessIo(programName), availableMemoryBytes: availableMemoryBesideMember, ...offlinePorts };
   // An error outside the command, for example in a socket callback, gets the same one-line message as any other.
   const exitWithError = (error: unknown): void => {
     try {
-      world.stderr.write(unexpectedErrorText(error, argv));
+      io.stderr.write(unexpectedErrorText(error, argv));
     } catch {
       // Standard error cannot be written. The exit code still reports the failure.
     }
@@ -33,7 +32,5 @@ export function runProcess(
   process.on("uncaughtException", exitWithError);
   process.on("unhandledRejection", exitWithError);
   // `exitDespiteLookups` ends the process even if a DNS lookup is still blocking one of its threads.
-  void runCommandLine(program(programName, argv), argv, world).then((code) =>
-    exitDespiteLookups(code, import.meta.url),
-  );
+  void runCommandLine(program(programName, argv), argv, io).then((code) => exitDespiteLookups(code, import.meta.url));
 }

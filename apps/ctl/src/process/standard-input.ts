@@ -2,7 +2,7 @@ import { isUtf8 } from "node:buffer";
 import { readSync } from "node:fs";
 import { isatty } from "node:tty";
 import { argumentText } from "../cli/argument-bytes.js";
-import type { InputStream } from "../world.js";
+import type { InputStream } from "../process-io.js";
 
 /** The polling interval for a non-blocking input that has no data. */
 const pollMs = 10;

@@ -3,7 +3,7 @@ import { isatty } from "node:tty";
 import { messageOf } from "@quorate/common/internal";
 import { CommandFailure } from "../command-failure.js";
 import { ExitCode } from "../exit-codes.js";
-import { ClosedPipe, type OutputStream } from "../world.js";
+import { ClosedPipe, type OutputStream } from "../process-io.js";
 
 const waitMs = 5;
 

@@ -1,7 +1,7 @@
 import { ReadStream } from "node:tty";
 import { argumentBytes, argumentText } from "../cli/argument-bytes.js";
 import { readLine } from "../cli/read-line.js";
-import type { InputStream } from "../world.js";
+import type { InputStream } from "../process-io.js";
 import { singleBytes } from "./standard-input.js";
 
 /**

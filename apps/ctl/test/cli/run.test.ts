@@ -1,6 +1,6 @@
 import { PutRequest, PutResponse, RangeResponse } from "@quorate/proto";
 import { describe, expect, it } from "vitest";
-import { type FakeSettings, runFake } from "../fake-world.js";
+import { type FakeSettings, runFake } from "../fake-process-io.js";
 
 const header = { clusterId: 1n, memberId: 2n, revision: 3n, raftTerm: 4n };
 const member: FakeSettings = {

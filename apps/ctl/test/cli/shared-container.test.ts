@@ -8,7 +8,7 @@ import type { TransportOptions } from "../../src/connection/transport-options.js
 import { requireMemory, responseBytesMax } from "../../src/cli/shared-container.js";
 import { isMemberName } from "../../src/process/available-memory.js";
 import { FakeServer } from "../fake-server.js";
-import { runFake } from "../fake-world.js";
+import { runFake } from "../fake-process-io.js";
 
 const withSpare = (mebibytes: number) => ({ availableMemoryBytes: () => mebibytes * 2 ** 20 }) as never;
 

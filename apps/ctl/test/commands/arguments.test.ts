@@ -1,7 +1,7 @@
 import { MemberAddRequest } from "@quorate/proto";
 import { describe, expect, it } from "vitest";
 import { responses } from "../fake-responses.js";
-import { runFake } from "../fake-world.js";
+import { runFake } from "../fake-process-io.js";
 
 const notHex = (what: string, parser: string) =>
   `bad ${what} (strconv.${parser}: parsing "zz": invalid syntax), expecting ID in Hex`;

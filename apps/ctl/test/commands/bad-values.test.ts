@@ -5,7 +5,7 @@ import { afterAll, describe, expect, it } from "vitest";
 import type { FlagSpec, FlagTable } from "../../src/cli/flag-table.js";
 import { globalFlags } from "../../src/cli/global-flags.js";
 import { readSmallFile } from "../../src/process/input-file.js";
-import { runFake } from "../fake-world.js";
+import { runFake } from "../fake-process-io.js";
 import { hastyClock } from "../hasty-clock.js";
 import { everyCommand } from "./every-command.js";
 

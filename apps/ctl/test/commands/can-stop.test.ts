@@ -16,7 +16,7 @@ import {
   WitnessCondition,
 } from "@quorate/proto/internal";
 import { describe, expect, it } from "vitest";
-import { type FakeSettings, runFake } from "../fake-world.js";
+import { type FakeSettings, runFake } from "../fake-process-io.js";
 
 type Changes = Partial<Record<number, Partial<MemberCondition>>>;
 const ids = [1n, 2n, 3n];

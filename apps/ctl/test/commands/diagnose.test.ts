@@ -9,7 +9,7 @@ import {
 } from "@quorate/proto";
 import { Finding, MemberCondition } from "@quorate/proto/internal";
 import { describe, expect, it } from "vitest";
-import { runFake } from "../fake-world.js";
+import { runFake } from "../fake-process-io.js";
 
 type Member = Readonly<{ hears: number[]; misses?: number[]; clusterId?: bigint; generation?: string }>;
 

@@ -1,7 +1,7 @@
 import { DiskUsageResponse } from "@quorate/proto";
 import { DiskUsageReport } from "@quorate/proto/internal";
 import { describe, expect, it } from "vitest";
-import { type FakeSettings, runFake } from "../fake-world.js";
+import { type FakeSettings, runFake } from "../fake-process-io.js";
 
 const key = Buffer.from("/a\x1b[2J\n\xff/", "latin1");
 const total = { prefix: key, keys: 12n, liveBytes: 3000n, historyBytes: 40_000n, storedBytes: 25_000n };

@@ -2,7 +2,7 @@ import type { Clock } from "@quorate/client";
 import type { CallFailure } from "@quorate/client/internal";
 import { DeleteRangeRequest, DeleteRangeResponse, RangeRequest, RangeResponse } from "@quorate/proto";
 import { describe, expect, it } from "vitest";
-import { type FakeSettings, runFake } from "../fake-world.js";
+import { type FakeSettings, runFake } from "../fake-process-io.js";
 
 const header = { clusterId: 1n, memberId: 2n, revision: 3n, raftTerm: 4n };
 const member: FakeSettings = {

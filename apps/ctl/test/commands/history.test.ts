@@ -13,7 +13,7 @@ import { describe, expect, it } from "vitest";
 import { requireOneState } from "../../src/commands/history/history-point.js";
 import { authorText, timeText } from "../../src/commands/history/authors.js";
 import { diffPairs } from "../../src/commands/history/text-diff.js";
-import { type FakeRun, runFake } from "../fake-world.js";
+import { type FakeRun, runFake } from "../fake-process-io.js";
 
 const bytes = (text: string) => new TextEncoder().encode(text);
 const pair = (key: string, value: string, modRevision: bigint, lease = 0n) =>

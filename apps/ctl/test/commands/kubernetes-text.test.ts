@@ -3,7 +3,7 @@ import { KeyValue, RangeResponse } from "@quorate/proto";
 import { describe, expect, it } from "vitest";
 import { diffPairs } from "../../src/commands/history/text-diff.js";
 import { objectSummary, valueLines } from "../../src/commands/history/values/value-text.js";
-import { runFake } from "../fake-world.js";
+import { runFake } from "../fake-process-io.js";
 import { envelope, message, varint } from "./protobuf-values.js";
 
 function deployment(spec: Buffer, manager = "kubectl"): Buffer {

@@ -1,7 +1,7 @@
 import { describe, expect, it } from "vitest";
 import { runLockedProgram } from "../../src/commands/concurrency/locked-program.js";
-import { realWorld } from "../../src/process/real-world.js";
-import { type ChildEnd, ClosedPipe, type World } from "../../src/world.js";
+import { realProcessIo } from "../../src/process/real-process-io.js";
+import { type ChildEnd, ClosedPipe, type ProcessIo } from "../../src/process-io.js";
 import { hastyClock } from "../hasty-clock.js";
 
 const settled = () => new Promise(setImmediate);
@@ -13,8 +13,8 @@ function start() {
   const [command, all] = [Promise.withResolvers<ChildEnd>(), Promise.withResolvers<void>()];
   let onInterrupt: (terminateRest: () => void) => void = () => {};
   const interrupt = () => onInterrupt(() => void signals.push("rest SIGTERM"));
-  const world: World = {
-    ...realWorld("etcdctl"),
+  const io: ProcessIo = {
+    ...realProcessIo("etcdctl"),
     clock: hastyClock(),
     startJob: async () => ({
       commandEnded: command.promise,
@@ -31,7 +31,7 @@ function start() {
   const warn = (): never => {
     throw new ClosedPipe();
   };
-  const ended = runLockedProgram(["job"], { env: {}, stdin: "none", lost: lost.signal, warn }, world);
+  const ended = runLockedProgram(["job"], { env: {}, stdin: "none", lost: lost.signal, warn }, io);
   const endCommand = () => command.resolve({ kind: "exited", code: 3 });
   return { signals, lost, interrupt, endCommand, endAll: all.resolve, ended };
 }

@@ -3,7 +3,7 @@ import { rpcs } from "@quorate/client";
 import { StatusCode } from "@quorate/client/internal";
 import { KeyValue, PutRequest, PutResponse, RangeResponse, ResponseHeader } from "@quorate/proto";
 import { expect, it } from "vitest";
-import { runFake } from "../fake-world.js";
+import { runFake } from "../fake-process-io.js";
 
 const keys = Array.from({ length: 200 }, (_, i) => `key-${1000 + i}`);
 const header = ResponseHeader.create({ revision: 9n });

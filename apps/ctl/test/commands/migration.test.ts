@@ -13,7 +13,7 @@ import {
 } from "@quorate/proto";
 import { expect, test } from "vitest";
 import { costOfComparison } from "../../src/commands/migration/compare-hashes.js";
-import { type FakeSettings, runFake } from "../fake-world.js";
+import { type FakeSettings, runFake } from "../fake-process-io.js";
 
 type Etcd = {
   used?: bigint;

@@ -1,6 +1,6 @@
 import { PutRequest, PutResponse } from "@quorate/proto";
 import { describe, expect, it } from "vitest";
-import { type FakeSettings, runFake } from "../fake-world.js";
+import { type FakeSettings, runFake } from "../fake-process-io.js";
 
 const bytes = (text: string) => new TextEncoder().encode(text);
 const header = { clusterId: 2n ** 64n - 1n, memberId: 88969047746376948n, revision: 7n, raftTerm: 2n };

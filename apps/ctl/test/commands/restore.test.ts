@@ -10,7 +10,7 @@ import {
   TxnResponse,
 } from "@quorate/proto";
 import { describe, expect, it } from "vitest";
-import { runFake } from "../fake-world.js";
+import { runFake } from "../fake-process-io.js";
 
 const pair = (key: string, modRevision: bigint, lease = 0n, value = `at ${modRevision}`) =>
   KeyValue.create({ key: Buffer.from(key), value: Buffer.from(value), modRevision, lease });

@@ -1,7 +1,7 @@
 import { createHash } from "node:crypto";
 import { SnapshotResponse } from "@quorate/proto";
 import { describe, expect, it } from "vitest";
-import { type FakeStream, runFake } from "../fake-world.js";
+import { type FakeStream, runFake } from "../fake-process-io.js";
 
 const database = new Uint8Array(1_536).fill(9);
 const digest = createHash("sha256").update(database).digest();

@@ -2,7 +2,7 @@ import { TopRequest, TopResponse } from "@quorate/proto";
 import { Load, MemberLoad } from "@quorate/proto/internal";
 import { describe, expect, it } from "vitest";
 import { topLines } from "../../src/commands/top-forms.js";
-import { type FakeResponse, type FakeSettings, runFake } from "../fake-world.js";
+import { type FakeResponse, type FakeSettings, runFake } from "../fake-process-io.js";
 
 const prefix = Buffer.from("/a\x1b[2J\xff/", "latin1");
 const load = Load.create({ requests: 1200n, sentBytes: 180_000n, watchers: 3n, memberName: "a", sharePpm: 425_000 });

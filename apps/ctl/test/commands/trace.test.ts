@@ -10,7 +10,7 @@ import {
 } from "@quorate/proto";
 import { Finding, MemberCondition, TraceSpan, TraceSummary } from "@quorate/proto/internal";
 import { describe, expect, it } from "vitest";
-import { type FakeSettings, runFake } from "../fake-world.js";
+import { type FakeSettings, runFake } from "../fake-process-io.js";
 
 const id = "00000000000000010001019b76daa800";
 const summary = TraceSummary.create({

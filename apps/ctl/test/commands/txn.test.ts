@@ -1,6 +1,6 @@
 import { TxnRequest, TxnResponse } from "@quorate/proto";
 import { describe, expect, it } from "vitest";
-import { type FakeRun, runFake } from "../fake-world.js";
+import { type FakeRun, runFake } from "../fake-process-io.js";
 
 const header = { clusterId: 1n, memberId: 2n, revision: 3n, raftTerm: 4n };
 const bytes = (text: string) => new TextEncoder().encode(text);

@@ -1,5 +1,5 @@
 import { describe, expect, it } from "vitest";
-import { type FakeSettings, runFake } from "../fake-world.js";
+import { type FakeSettings, runFake } from "../fake-process-io.js";
 import { hastyClock } from "../hasty-clock.js";
 import { everyCommand } from "./every-command.js";
 
@@ -21,11 +21,11 @@ const worlds: readonly (readonly [string, FakeSettings])[] = [
 ];
 
 describe("without an answer", () => {
-  for (const [world, settings] of worlds) {
+  for (const [io, settings] of worlds) {
     for (const { name, words } of asking) {
       // A member may take its time before the first piece of a snapshot: only who cannot be reached is given up.
       if (name === "snapshot save" && settings.unanswered === "silent") continue;
-      it(`${name} ends in time with a sentence when ${world}`, async () => {
+      it(`${name} ends in time with a sentence when ${io}`, async () => {
         const clock = hastyClock();
         const run = await runFake(words, { ...settings, clock, stdin: "\n\n\n", passwords: ["pw", "pw"] });
         expect(run.exitCode).toBeGreaterThan(0);

@@ -1,6 +1,6 @@
 import { WatchRequest, WatchResponse } from "@quorate/proto";
 import { describe, expect, it } from "vitest";
-import { type FakeSettings, type FakeStream, runFake } from "../fake-world.js";
+import { type FakeSettings, type FakeStream, runFake } from "../fake-process-io.js";
 
 const header = { clusterId: 1n, memberId: 2n, revision: 9n, raftTerm: 4n };
 const bytes = (text: string) => new TextEncoder().encode(text);

@@ -1,7 +1,7 @@
 import { WitnessAddRequest, WitnessRemoveResponse, WitnessStatusResponse } from "@quorate/proto";
 import { Finding, MemberCondition, WitnessCondition, WitnessRecord } from "@quorate/proto/internal";
 import { describe, expect, it } from "vitest";
-import { type FakeResponse, runFake } from "../fake-world.js";
+import { type FakeResponse, runFake } from "../fake-process-io.js";
 import { hastyClock } from "../hasty-clock.js";
 
 const responding = (method: string, response: FakeResponse) => ({

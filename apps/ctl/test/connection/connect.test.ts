@@ -1,6 +1,6 @@
 import { AuthenticateResponse, RangeResponse } from "@quorate/proto";
 import { describe, expect, it } from "vitest";
-import { type FakeRun, type FakeSettings, runFake } from "../fake-world.js";
+import { type FakeRun, type FakeSettings, runFake } from "../fake-process-io.js";
 import { pem } from "../fake-server.js";
 
 const authenticate = "/etcdserverpb.Auth/Authenticate";

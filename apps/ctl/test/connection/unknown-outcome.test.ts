@@ -1,5 +1,5 @@
 import { expect, it } from "vitest";
-import { runFake } from "../fake-world.js";
+import { runFake } from "../fake-process-io.js";
 import { hastyClock } from "../hasty-clock.js";
 
 it.each([

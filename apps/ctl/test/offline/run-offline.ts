@@ -1,6 +1,6 @@
 import { runCommandLine } from "../../src/cli/run.js";
 import { offlineProgram } from "../../src/offline/program.js";
-import { realWorld } from "../../src/process/real-world.js";
+import { realProcessIo } from "../../src/process/real-process-io.js";
 
 /** What the program for files has left behind; `log` has its log lines, `stderr` the rest. */
 export type OfflineRun = Readonly<{ exitCode: number; stdout: string; stderr: string; log: readonly string[] }>;
@@ -13,8 +13,8 @@ export async function runOffline(...argv: readonly string[]): Promise<OfflineRun
       written[name] += Buffer.from(chunk).toString();
     },
   });
-  const world = { ...realWorld("etcdutl"), stdout: into("stdout"), stderr: into("stderr") };
-  const exitCode = await runCommandLine(offlineProgram("etcdutl"), argv, world);
+  const io = { ...realProcessIo("etcdutl"), stdout: into("stdout"), stderr: into("stderr") };
+  const exitCode = await runCommandLine(offlineProgram("etcdutl"), argv, io);
   const isLog = (line: string): boolean => /^\d{4}-\d\d-\d\dT[^\t]*\t/.test(line);
   const lines = written.stderr.split(/(?<=\n)/);
   return {

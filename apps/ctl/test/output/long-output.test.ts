@@ -7,7 +7,7 @@ import { getForms } from "../../src/commands/get.js";
 import { lazyRangeCodec } from "../../src/commands/lazy-range-response.js";
 import { type OutputFormat, printInFormat } from "../../src/output/forms.js";
 import { OutputWriter } from "../../src/output/output-writer.js";
-import { runFake } from "../fake-world.js";
+import { runFake } from "../fake-process-io.js";
 
 const noise = (outputLength: number): Buffer => createHash("shake128", { outputLength }).update("seed").digest();
 /** Characters of one to four bytes, so that some lie across the slices of a value. */

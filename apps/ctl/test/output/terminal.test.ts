@@ -1,7 +1,7 @@
 import { SnapshotResponse } from "@quorate/proto";
 import { createHash } from "node:crypto";
 import { describe, expect, it } from "vitest";
-import { runFake } from "../fake-world.js";
+import { runFake } from "../fake-process-io.js";
 
 const shown = { env: { TERM: "xterm" }, isShown: true };
 

@@ -1,6 +1,6 @@
 import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
-import { realWorld, rootCommand, runCommandLine, type World } from "@quorate/ctl";
+import { realProcessIo, rootCommand, runCommandLine, type ProcessIo } from "@quorate/ctl";
 import { ResponseHeader } from "@quorate/proto";
 import { describe, expect, it } from "vitest";
 import { parseCtlCase } from "../../src/ctl/ctl-case.js";
@@ -41,8 +41,8 @@ async function print(argv: readonly string[], stdin: string, response: Uint8Arra
   const err: Buffer[] = [];
   const into = (list: Buffer[]) => ({ write: (chunk: string | Uint8Array) => void list.push(Buffer.from(chunk)) });
   const silent = { pause() {}, resume() {}, cancel() {}, send() {}, endSending() {} };
-  const world: World = {
-    ...realWorld("etcdctl"),
+  const io: ProcessIo = {
+    ...realProcessIo("etcdctl"),
     env: {},
     stdin: {
       isTerminal: false,
@@ -60,7 +60,7 @@ async function print(argv: readonly string[], stdin: string, response: Uint8Arra
       close() {},
     }),
   };
-  const exit = await runCommandLine(rootCommand("etcdctl"), argv, world);
+  const exit = await runCommandLine(rootCommand("etcdctl"), argv, io);
   return { exit, stdout: Buffer.concat(out).toString(), stderr: Buffer.concat(err).toString() };
 }
 

@@ -1,5 +1,5 @@
 // Runs `quoratectl` in this process against a real member, so that a test can act between any two of its requests.
-import { ClosedPipe, readBackup, realWorld, rootCommand, runCommandLine, type World } from "@quorate/ctl";
+import { ClosedPipe, readBackup, realProcessIo, rootCommand, runCommandLine, type ProcessIo } from "@quorate/ctl";
 import { RangeRequest, TxnRequest } from "@quorate/proto";
 
 export type Fault = "signal" | "two signals" | "refused request" | "lost response" | "closed pipe";
@@ -16,7 +16,7 @@ export type Outcome = { readonly code: number; readonly stdout: string; readonly
 const undisturbed: Disturbances = { between: async () => undefined, sawPresent: async () => {} };
 
 export async function runCommand(words: readonly string[], disturbances = undisturbed): Promise<Outcome> {
-  const real = realWorld("quoratectl");
+  const real = realProcessIo("quoratectl");
   const printed = { stdout: "", stderr: "" };
   const handlers = new Set<() => void>();
   let isPipeClosed = false;
@@ -41,7 +41,7 @@ export async function runCommand(words: readonly string[], disturbances = undist
       printed[name] += Buffer.from(chunk).toString();
     },
   });
-  const world: World = {
+  const io: ProcessIo = {
     ...real,
     env: {},
     stdout: output("stdout"),
@@ -69,7 +69,7 @@ export async function runCommand(words: readonly string[], disturbances = undist
       };
     },
   };
-  const code = await runCommandLine(rootCommand("quoratectl"), words, world);
+  const code = await runCommandLine(rootCommand("quoratectl"), words, io);
   await queue;
   return { code, ...printed };
 }

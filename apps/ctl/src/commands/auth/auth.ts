@@ -14,9 +14,9 @@ const enable = defineCommand({
     const { timeoutMs } = context;
     requireNoArguments(context.args, "enable");
     const session = await context.connect();
-    // All requests share one timeout. `world` is the process's I/O interface, which includes the clock.
-    const deadlineMs = context.world.clock.nowMs() + timeoutMs;
-    const remainingTime = () => ({ timeoutMs: deadlineMs - context.world.clock.nowMs() });
+    // All requests share one timeout.
+    const deadlineMs = context.io.clock.nowMs() + timeoutMs;
+    const remainingTime = () => ({ timeoutMs: deadlineMs - context.io.clock.nowMs() });
     while (!(await tryEnable(session, remainingTime))) {
       await session.call(rpcs.roleAdd, { name: root }, remainingTime());
       await session.call(rpcs.userGrantRole, { user: root, role: root }, remainingTime());

@@ -7,7 +7,7 @@ import { argumentBytes } from "../../cli/argument-bytes.js";
 import { type CommandContext, defineCommand } from "../../cli/command.js";
 import type { FlagTable } from "../../cli/flag-table.js";
 import { Progress } from "../../output/progress.js";
-import type { World } from "../../world.js";
+import type { ProcessIo } from "../../process-io.js";
 import { untilInterrupted } from "../concurrency/interrupts.js";
 import {
   checkFlags,
@@ -55,9 +55,9 @@ export const checkDataScale = defineCommand({
     print(
       `Start data scale check for work load [${plan.keys} key-value pairs, ${pairBytes} bytes per key-value, ${plan.clients} concurrent clients].`,
     );
-    // `after` is the member's resident memory after the writes. `world` is the process's I/O interface.
-    const { stats, after } = await untilInterrupted(context.world, async (interrupted) => {
-      const written = await writeAll(session, { plan, prefix }, interrupted, context.world);
+    // `after` is the member's resident memory after the writes.
+    const { stats, after } = await untilInterrupted(context.io, async (interrupted) => {
+      const written = await writeAll(session, { plan, prefix }, interrupted, context.io);
       const result = { stats: written, after: await residentBytes(session, context) };
       await cleanUp(session, keysUnder(prefix), context);
       return result;
@@ -80,8 +80,8 @@ function failed(context: CommandContext<FlagTable>, when: string): number {
 
 async function residentBytes(session: Session, context: CommandContext<FlagTable>): Promise<number | undefined> {
   const [endpoint = ""] = session.endpoints;
-  const tls = readTlsSettings(context.globals, (flag) => context.isGiven(flag), context.world);
-  const text = (await context.world.httpGetFromMember(endpoint, tls, "/metrics"))?.body;
+  const tls = readTlsSettings(context.globals, (flag) => context.isGiven(flag), context.io);
+  const text = (await context.io.httpGetFromMember(endpoint, tls, "/metrics"))?.body;
   const found = metric.exec(text ?? "")?.[1];
   return found === undefined ? undefined : Number(found);
 }
@@ -91,17 +91,17 @@ async function writeAll(
   session: Session,
   { plan, prefix }: { plan: Plan; prefix: string },
   interrupted: AbortSignal,
-  world: World,
+  io: ProcessIo,
 ): Promise<RequestStats> {
   const stats = new RequestStats();
-  const progress = new Progress(world);
+  const progress = new Progress(io);
   let next = 0;
   const write = async () => {
     while (next < plan.keys && !interrupted.aborted) {
       const key = numberedKey(prefix, next++);
       const put = () =>
         session.client.call(rpcs.put, { key, value }, { timeoutMs: writeTimeoutMs, retryWrites: "always" });
-      await stats.measure(put, world);
+      await stats.measure(put, io);
       progress.show(() => `${stats.count} of ${plan.keys} keys`);
     }
   };

@@ -7,7 +7,7 @@ import { ExitCode } from "../../exit-codes.js";
 import { argumentBytes } from "../../cli/argument-bytes.js";
 import type { CommandContext } from "../../cli/command.js";
 import type { FlagTable } from "../../cli/flag-table.js";
-import type { World } from "../../world.js";
+import type { ProcessIo } from "../../process-io.js";
 import type { WireRange } from "../key-range.js";
 
 /** The workload sizes that --load accepts. */
@@ -71,7 +71,7 @@ export class RequestStats {
   #slowestSeconds = 0;
 
   /** Runs one request and counts it. */
-  async measure(request: () => Promise<unknown>, { clock }: Pick<World, "clock">): Promise<void> {
+  async measure(request: () => Promise<unknown>, { clock }: Pick<ProcessIo, "clock">): Promise<void> {
     const startMs = clock.nowMs();
     try {
       await request();

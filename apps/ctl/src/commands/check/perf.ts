@@ -5,7 +5,7 @@ import { ExitCode } from "../../exit-codes.js";
 import { argumentBytes } from "../../cli/argument-bytes.js";
 import { defineCommand } from "../../cli/command.js";
 import { Progress } from "../../output/progress.js";
-import type { World } from "../../world.js";
+import type { ProcessIo } from "../../process-io.js";
 import { untilInterrupted } from "../concurrency/interrupts.js";
 import {
   checkFlags,
@@ -49,9 +49,9 @@ export const checkPerf = defineCommand({
       prefix,
       `prefix "${prefix}" has keys. Delete with 'etcdctl del --prefix ${prefix}' first`,
     );
-    // `seconds` is how long the writes took. `world` is the process's I/O interface.
-    const { stats, seconds } = await untilInterrupted(context.world, async (interrupted) => {
-      const result = await writeSteadily(session, { plan, prefix }, interrupted, context.world);
+    // `seconds` is how long the writes took.
+    const { stats, seconds } = await untilInterrupted(context.io, async (interrupted) => {
+      const result = await writeSteadily(session, { plan, prefix }, interrupted, context.io);
       await cleanUp(session, keysUnder(prefix), context);
       return result;
     });
@@ -68,14 +68,14 @@ async function writeSteadily(
   session: Session,
   { plan, prefix }: { plan: Plan; prefix: string },
   interrupted: AbortSignal,
-  world: World,
+  io: ProcessIo,
 ): Promise<{ stats: RequestStats; seconds: number }> {
-  const { clock } = world;
+  const { clock } = io;
   const stats = new RequestStats();
   const running = new Set<Promise<void>>();
   const startMs = clock.nowMs();
   const elapsedSeconds = () => (clock.nowMs() - startMs) / 1_000;
-  const progress = new Progress(world);
+  const progress = new Progress(io);
   let sent = 0;
   while (elapsedSeconds() < plan.seconds && !interrupted.aborted) {
     // The number of writes that should have been sent by now.
@@ -84,7 +84,7 @@ async function writeSteadily(
       const key = randomKey(prefix);
       const put = () =>
         session.client.call(rpcs.put, { key, value }, { timeoutMs: writeTimeoutMs, retryWrites: "always" });
-      const one: Promise<void> = stats.measure(put, world).finally(() => running.delete(one));
+      const one: Promise<void> = stats.measure(put, io).finally(() => running.delete(one));
       running.add(one);
     }
     progress.show(() => `${Math.floor(elapsedSeconds())} of ${plan.seconds} s, ${stats.count} writes`);

@@ -29,8 +29,7 @@ With --listen, prints key and proposal of each leader.`,
     if (proposal === undefined && !listen) throw badArguments("no proposal argument but -l not set");
     if (proposal !== undefined && listen) throw badArguments("proposal given but -l is set");
     const session = await context.connect();
-    // `world`, the process's I/O interface, delivers SIGINT and SIGTERM.
-    return untilInterrupted(context.world, async (interrupted) => {
+    return untilInterrupted(context.io, async (interrupted) => {
       if (proposal === undefined) await observe(session, argumentBytes(name), interrupted, context);
       else await campaign(session, { name: argumentBytes(name), proposal }, interrupted, context);
       return undefined;

@@ -1,16 +1,15 @@
 import { ClientError } from "@quorate/client";
 import { CommandFailure } from "../../command-failure.js";
 import { ExitCode } from "../../exit-codes.js";
-import type { World } from "../../world.js";
+import type { ProcessIo } from "../../process-io.js";
 
 /**
  * Runs `run` with a signal that the first SIGINT or SIGTERM aborts, so that it can shut down gracefully. A second
  * signal ends the program, in case the shutdown is waiting for a member that is down.
- * @param world the process's I/O interface, which delivers the signals.
  */
-export async function untilInterrupted<T>(world: World, run: (interrupted: AbortSignal) => Promise<T>): Promise<T> {
+export async function untilInterrupted<T>(io: ProcessIo, run: (interrupted: AbortSignal) => Promise<T>): Promise<T> {
   const interrupted = new AbortController();
-  const removeHandler = world.onInterrupt(() => {
+  const removeHandler = io.onInterrupt(() => {
     interrupted.abort();
     removeHandler();
   });

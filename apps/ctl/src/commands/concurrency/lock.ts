@@ -6,7 +6,7 @@ import { argumentBytes, argumentText } from "../../cli/argument-bytes.js";
 import { type CommandContext, defineCommand } from "../../cli/command.js";
 import type { FlagTable } from "../../cli/flag-table.js";
 import { logLine } from "../../output/log-line.js";
-import type { ChildEnd } from "../../world.js";
+import type { ChildEnd } from "../../process-io.js";
 import { getForms } from "../get.js";
 import { badArguments } from "../message-forms.js";
 import { asCancellation, untilInterrupted, whenAborted } from "./interrupts.js";
@@ -40,8 +40,7 @@ Signals are passed on to the command. After SIGINT, SIGTERM, SIGHUP or SIGQUIT, 
     }
     const ttlSeconds = readTtl(context);
     const session = await context.connect();
-    // `world`, the process's I/O interface, delivers signals and starts the command.
-    return untilInterrupted(context.world, async (interrupted) => {
+    return untilInterrupted(context.io, async (interrupted) => {
       const heldLock = await session.client
         .lock(argumentBytes(name), { ttlSeconds, signal: interrupted })
         .catch((error: unknown) => {
@@ -65,11 +64,11 @@ Signals are passed on to the command. After SIGINT, SIGTERM, SIGHUP or SIGQUIT, 
 });
 
 function readTtl(context: CommandContext<typeof lockFlags>): number {
-  const { world, flags } = context;
+  const { io, flags } = context;
   if (flags.ttl > 0n) return Number(flags.ttl);
   const fields = { "preserving-TTL": ttlDefaultSeconds };
   const message = "WithTTL(): TTL should be > 0, preserving current TTL";
-  world.stderr.write(logLine(world, { level: "warn", logger: "etcd-client", message, fields }));
+  io.stderr.write(logLine(io, { level: "warn", logger: "etcd-client", message, fields }));
   return ttlDefaultSeconds;
 }
 
@@ -81,8 +80,8 @@ async function runUnderLock(
   const env = { ETCD_LOCK_KEY: argumentText(heldLock.key), ETCD_LOCK_REV: heldLock.revision.toString() };
   const lost = heldLock.signal;
   // etcdctl gives its command no input, and scripts such as `while read …; do etcdctl lock …` rely on that.
-  const stdin = context.world.programName.startsWith("etcdctl") ? "none" : "inherit";
-  const end = await runLockedProgram(program, { env, stdin, lost, warn: (text) => context.warn(text) }, context.world);
+  const stdin = context.io.programName.startsWith("etcdctl") ? "none" : "inherit";
+  const end = await runLockedProgram(program, { env, stdin, lost, warn: (text) => context.warn(text) }, context.io);
   const failure = failureOfProgram(end);
   let isLost = lost.aborted;
   try {

@@ -1,4 +1,4 @@
-import type { ChildEnd, ProgramOptions, World } from "../../world.js";
+import type { ChildEnd, ProgramOptions, ProcessIo } from "../../process-io.js";
 
 /** How long a job has between SIGTERM and SIGKILL once its lock is lost. */
 const graceMs = 10_000;
@@ -19,13 +19,13 @@ type Options = ProgramOptions &
 export async function runLockedProgram(
   argv: readonly string[],
   { lost, warn, ...options }: Options,
-  world: World,
+  io: ProcessIo,
 ): Promise<ChildEnd> {
-  // A job is the command with every process that it starts. `world` is this process's I/O interface.
-  const job = await world.startJob(argv, options);
+  // A job is the command with every process that it starts.
+  const job = await io.startJob(argv, options);
   const cleanups: (() => void)[] = [];
   const after = (delayMs: number, run: () => void): void => {
-    const timer = world.clock.after(delayMs, run);
+    const timer = io.clock.after(delayMs, run);
     cleanups.push(() => timer.cancel());
   };
   const tryWarn = (text: string): void => {

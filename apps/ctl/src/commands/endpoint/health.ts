@@ -32,8 +32,7 @@ export const endpointHealth = defineCommand({
   flags: clusterFlags,
   async run(context) {
     const session = await connectToSelectedEndpoints(context);
-    // `world` provides all I/O of the process, including its clock, so that tests can replace it.
-    const { clock } = context.world;
+    const { clock } = context.io;
     const results: Health[] = [];
     await Promise.all(
       session.endpoints.map(async (endpoint) => {

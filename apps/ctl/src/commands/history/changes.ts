@@ -2,7 +2,7 @@
 // progress notifications show when it has caught up.
 import { ClientError, rpcs, type WatchEvent } from "@quorate/client";
 import type { Session } from "../../connection/session.js";
-import type { World } from "../../world.js";
+import type { ProcessIo } from "../../process-io.js";
 import type { KeySelection } from "./key-selection.js";
 
 /** The maximum number of buffered events. Further events stay in the member's history until they are read. */
@@ -23,14 +23,13 @@ export type Change = WatchEvent<Uint8Array, Uint8Array>;
 /**
  * Yields all changes in a range of revisions, oldest first.
  * @param revisions the last revision must already exist.
- * @param clock the clock of `World`, the process's I/O interface.
  * @throws ClientError "etcd/compacted", with `compactRevision`, if the first revision has been compacted.
  */
 export async function* readChanges(
   session: Session,
   { target }: KeySelection,
   { first, last }: Revisions,
-  { clock }: Pick<World, "clock">,
+  { clock }: Pick<ProcessIo, "clock">,
 ): AsyncGenerator<Change, void> {
   const delayMs = (await reportsProgressEarly(session)) ? quietMs : 0;
   const watch = session.client.bytes.watch(target, {

@@ -6,7 +6,7 @@ import {
   RangeRequest_SortTarget as SortTarget,
 } from "@quorate/proto";
 import type { Session } from "../../connection/session.js";
-import type { World } from "../../world.js";
+import type { ProcessIo } from "../../process-io.js";
 import { readAuthors } from "./authors.js";
 import { readChanges } from "./changes.js";
 import { compactedChoiceFailure, type HistoryPoint, requireOneState } from "./history-point.js";
@@ -21,7 +21,7 @@ import { revisionsAt } from "./time-lookup.js";
 /** The maximum number of keys in one range request. */
 const pageKeys = 1_000n;
 
-type Options = { readonly timeoutMs: number; readonly world: World };
+type Options = { readonly timeoutMs: number; readonly io: ProcessIo };
 
 /** The history that the running cluster has kept since its last compaction. */
 export class ClusterHistory implements KeyHistory {
@@ -40,7 +40,7 @@ export class ClusterHistory implements KeyHistory {
     if (point.kind === "revision") return point.revision;
     const { min, max } = await revisionsAt(this.#session, point, this.#options);
     if (min === max) return min;
-    const changes = readChanges(this.#session, this.#selection, { first: min + 1n, last: max }, this.#options.world);
+    const changes = readChanges(this.#session, this.#selection, { first: min + 1n, last: max }, this.#options.io);
     try {
       await requireOneState(point, min, changes);
     } catch (error) {
@@ -110,7 +110,7 @@ export class ClusterHistory implements KeyHistory {
     let compacted = 0n;
     for (let first = wanted.first ?? 1n; first <= last; first = compacted + 1n) {
       try {
-        for await (const event of readChanges(this.#session, this.#selection, { first, last }, this.#options.world)) {
+        for await (const event of readChanges(this.#session, this.#selection, { first, last }, this.#options.io)) {
           const { key, revision } = event;
           recent.add(event.type === "delete" ? rowOfDeletion(key, revision) : await rowOfPut(key, event.entry));
         }

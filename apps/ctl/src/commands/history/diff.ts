@@ -36,16 +36,15 @@ cluster instead. For a snapshot, --from then defaults to its last revision.`,
   flags,
   async run(context) {
     const selection = parseKeySelection("diff", context.args, context.flags);
-    // `world`, the process's I/O interface, provides the current time for a point such as "2h ago".
-    const { flags, world, timeoutMs } = context;
+    const { flags, io, timeoutMs } = context;
     const endsNow = flags.to === "now";
     if (flags.from === "" && !(endsNow && context.isGiven("snapshot"))) {
       throw badArguments("diff command needs --from, the revision to begin with");
     }
-    const start = flags.from === "" ? undefined : parseHistoryPoint("from", flags.from, world);
-    const end = flags.to === "" || endsNow ? undefined : parseHistoryPoint("to", flags.to, world);
+    const start = flags.from === "" ? undefined : parseHistoryPoint("from", flags.from, io);
+    const end = flags.to === "" || endsNow ? undefined : parseHistoryPoint("to", flags.to, io);
     const readBackup = await findBackupReader(context);
-    const connect = async () => new ClusterHistory(await context.connect(), selection, { timeoutMs, world });
+    const connect = async () => new ClusterHistory(await context.connect(), selection, { timeoutMs, io });
     const compare = async (past: KeyHistory, present = past): Promise<undefined> => {
       await printDifferences(context, { from: await past.stateAt(start), to: await present.stateAt(end) });
     };

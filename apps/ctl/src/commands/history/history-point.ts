@@ -1,7 +1,7 @@
 import { CommandFailure } from "../../command-failure.js";
 import { ExitCode } from "../../exit-codes.js";
 import { parseInt64, ValueError } from "../../cli/go-values.js";
-import type { World } from "../../world.js";
+import type { ProcessIo } from "../../process-io.js";
 import { badArguments } from "../message-forms.js";
 
 /**
@@ -18,13 +18,12 @@ const unitMs: Readonly<Record<string, number>> = { s: 1_000, m: 60_000, h: 3_600
 /**
  * Parses 5, "2h ago" or 2026-12-18T10:00. A time without a zone is local time.
  * @param flag the flag that holds the text, for the error.
- * @param world the process's I/O interface, which provides the current time.
  * @throws CommandFailure, exit code 128
  */
-export function parseHistoryPoint(flag: string, text: string, world: Pick<World, "now">): HistoryPoint {
+export function parseHistoryPoint(flag: string, text: string, io: Pick<ProcessIo, "now">): HistoryPoint {
   const [, amount, unit = ""] = /^(\d{1,9}) ?([smhd]) ago$/.exec(text) ?? [];
   if (amount !== undefined) {
-    const atMs = world.now().getTime() - Number(amount) * (unitMs[unit] ?? 0);
+    const atMs = io.now().getTime() - Number(amount) * (unitMs[unit] ?? 0);
     // Minutes and longer units count from a full second, because the members can resolve that even among many writes.
     return { kind: "time", text, atMs: unit === "s" ? atMs : Math.floor(atMs / 1000) * 1000 };
   }

@@ -3,7 +3,7 @@ import type { FlagTable } from "../../cli/flag-table.js";
 import type { Forms } from "../../output/forms.js";
 import type { JsonValue } from "../../output/json.js";
 import { printableText } from "../../output/printable-text.js";
-import type { World } from "../../world.js";
+import type { ProcessIo } from "../../process-io.js";
 import { badArguments } from "../message-forms.js";
 import { authorText, timeText } from "./authors.js";
 import { ClusterHistory } from "./cluster-history.js";
@@ -38,12 +38,11 @@ The whole value at a revision: get <key> --rev=<revision>`,
   flags,
   async run(context) {
     const selection = parseKeySelection("log", context.args, context.flags);
-    // `world`, the process's I/O interface, provides the current time for a bound such as "2h ago".
-    const points = parseHistoryRange(context.flags.rev, context.world);
+    const points = parseHistoryRange(context.flags.rev, context.io);
     const { limit } = context.flags;
     if (limit < 1n || limit > limitMax)
       throw badArguments(`bad --limit ${limit}, expecting a number from 1 to ${limitMax}`);
-    const { timeoutMs, world } = context;
+    const { timeoutMs, io } = context;
     const show = async (history: KeyHistory): Promise<undefined> => {
       const wanted = await resolve(history, points);
       if (isReversed(points, wanted)) throw badArguments(`bad --rev ${context.flags.rev}: it ends before it begins`);
@@ -57,7 +56,7 @@ The whole value at a revision: get <key> --rev=<revision>`,
     };
     const readBackup = await findBackupReader(context);
     if (readBackup === undefined)
-      return show(new ClusterHistory(await context.connect(), selection, { timeoutMs, world }));
+      return show(new ClusterHistory(await context.connect(), selection, { timeoutMs, io }));
     requireOutputFormat(context, ["simple", "json", "table"]);
     return readBackup(context, selection, show);
   },
@@ -65,14 +64,14 @@ The whole value at a revision: get <key> --rev=<revision>`,
 
 type HistoryRange = { readonly first: HistoryPoint | undefined; readonly last: HistoryPoint | undefined };
 
-function parseHistoryRange(text: string, world: World): HistoryRange {
+function parseHistoryRange(text: string, io: ProcessIo): HistoryRange {
   if (text === "") return { first: undefined, last: undefined };
   const [from = "", to = from, ...more] = text.split("..");
   if (more.length > 0 || (from === "" && to === "")) {
     throw badArguments(`bad --rev ${JSON.stringify(text)}, expecting 5, 5..9, 5.. or ..9`);
   }
-  const first = from === "" ? undefined : parseHistoryPoint("rev", from, world);
-  const last = to === "" ? undefined : parseHistoryPoint("rev", to, world);
+  const first = from === "" ? undefined : parseHistoryPoint("rev", from, io);
+  const last = to === "" ? undefined : parseHistoryPoint("rev", to, io);
   return { first, last };
 }
 

@@ -3,7 +3,7 @@ import { ClientError } from "@quorate/client";
 import { CommandFailure } from "../../command-failure.js";
 import { toCommandFailure } from "../../connection/go-error.js";
 import { ExitCode } from "../../exit-codes.js";
-import type { World } from "../../world.js";
+import type { ProcessIo } from "../../process-io.js";
 import { whenAborted } from "../concurrency/interrupts.js";
 import type { KeyState } from "./key-history.js";
 import type { RestoreReport } from "./restore-report.js";
@@ -18,10 +18,10 @@ export class Interrupts {
   /** Removes the handler. */
   readonly stop: () => void;
 
-  constructor(world: Pick<World, "onInterrupt">) {
+  constructor(io: Pick<ProcessIo, "onInterrupt">) {
     const abort = () =>
       (this.first.aborted ? this.#second : this.#first).abort(new CommandFailure(ExitCode.Interrupted, "interrupted"));
-    this.stop = world.onInterrupt(abort, ["SIGINT", "SIGTERM", "SIGHUP", "SIGQUIT"]);
+    this.stop = io.onInterrupt(abort, ["SIGINT", "SIGTERM", "SIGHUP", "SIGQUIT"]);
   }
 
   get first(): AbortSignal {

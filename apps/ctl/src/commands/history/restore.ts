@@ -51,21 +51,20 @@ appears: stop them before you restore objects that depend on each other. Objects
   group: "Key-value commands",
   flags,
   async run(context) {
-    // `world` is the process's I/O interface, which provides the time and delivers signals.
-    const { world } = context;
+    const { io } = context;
     const selection = parseKeySelection("restore", context.args, context.flags);
     const takesWholeSnapshot = context.isGiven("snapshot") && !context.isGiven("rev");
     if (context.flags.rev === "" && !takesWholeSnapshot) {
       throw badArguments("restore command needs --rev, the revision to go back to");
     }
-    const point = takesWholeSnapshot ? undefined : parseHistoryPoint("rev", context.flags.rev, world);
-    if (point?.kind === "time" && point.atMs > world.now().getTime()) {
+    const point = takesWholeSnapshot ? undefined : parseHistoryPoint("rev", context.flags.rev, io);
+    if (point?.kind === "time" && point.atMs > io.now().getTime()) {
       throw badArguments(`bad --rev ${point.text}: it is in the future (without a zone, a time is local time)`);
     }
     const operationsMax = Number(context.flags["max-txn-ops"]);
     if (operationsMax < 2) throw badArguments(`bad --max-txn-ops ${operationsMax}, expecting 2 or more`);
     const readBackup = await findBackupReader(context);
-    const interrupts = new Interrupts(world);
+    const interrupts = new Interrupts(io);
     await new Restore(context, { selection, point, readBackup }, interrupts).run().finally(interrupts.stop);
   },
 });
@@ -117,7 +116,7 @@ class Restore {
     const read = <T>(work: Promise<T>) => this.#interrupts.until("first", work);
     const session = await read(context.connect());
     requireOutputFormat(context, ["simple", "json"]);
-    const cluster = new ClusterHistory(session, selection, { timeoutMs: context.timeoutMs, world: context.world });
+    const cluster = new ClusterHistory(session, selection, { timeoutMs: context.timeoutMs, io: context.io });
     // The first signal lets a transaction end, so that its outcome is known.
     const write = (states: States, start: Start) =>
       this.#interrupts.until("second", this.#write({ session, cluster }, states, start));

@@ -25,9 +25,9 @@ export type BackupReader = <T>(
   work: (history: KeyHistory) => Promise<T>,
 ) => Promise<T>;
 
-// This port is declared here, because its type depends on the commands, which depend on `World`.
-declare module "../../world.js" {
-  interface World {
+// This port is declared here, because its type depends on the commands, which depend on `ProcessIo`.
+declare module "../../process-io.js" {
+  interface ProcessIo {
     /**
      * Loads the code that reads archives and snapshots. It may do so by running the command line anew in another
      * bundle, and then never settles. @returns undefined if that code is not installed.
@@ -52,10 +52,10 @@ export async function findBackupReader(context: SourceContext): Promise<BackupRe
   }
   // An unset shell variable must not select the running cluster instead.
   if (context.flags[source] === "") throw badArguments(`--${source} is empty`);
-  const { world } = context;
-  const reader = await world.loadBackupReader?.();
+  const { io } = context;
+  const reader = await io.loadBackupReader?.();
   if (reader !== undefined) return reader;
-  const reason = `this build of ${world.programName} cannot read archives and snapshots`;
+  const reason = `this build of ${io.programName} cannot read archives and snapshots`;
   throw new CommandFailure(ExitCode.Error, `${reason}: run "quorateutl history" with the same arguments`);
 }
 

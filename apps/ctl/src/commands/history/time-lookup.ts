@@ -1,7 +1,7 @@
 // Asks the members which revision was current at a time. Only Quorate members know that.
 import { ClientError, rpcs } from "@quorate/client";
 import type { Session } from "../../connection/session.js";
-import type { World } from "../../world.js";
+import type { ProcessIo } from "../../process-io.js";
 import { type TimePoint, timeLookupFailure } from "./history-point.js";
 
 /**
@@ -10,7 +10,7 @@ import { type TimePoint, timeLookupFailure } from "./history-point.js";
 const skewMinMs = 2_000;
 const skewShare = 0.01;
 
-type Options = { readonly timeoutMs: number; readonly world: Pick<World, "now"> };
+type Options = { readonly timeoutMs: number; readonly io: Pick<ProcessIo, "now"> };
 
 /**
  * Returns the first and the last revision that may have been current at a time. Nothing tells which clock the time was
@@ -20,12 +20,12 @@ type Options = { readonly timeoutMs: number; readonly world: Pick<World, "now"> 
 export async function revisionsAt(
   session: Session,
   { text, atMs }: TimePoint,
-  { timeoutMs, world }: Options,
+  { timeoutMs, io }: Options,
 ): Promise<{ min: bigint; max: bigint }> {
-  const sentMs = world.now().getTime();
+  const sentMs = io.now().getTime();
   const response = await fetchRevisionsAt(session, atMs, timeoutMs);
   const memberMs = Number(response.nowUs / 1000n);
-  const [behindMs, aheadMs] = [Math.max(0, sentMs - memberMs), Math.max(0, memberMs - world.now().getTime())];
+  const [behindMs, aheadMs] = [Math.max(0, sentMs - memberMs), Math.max(0, memberMs - io.now().getTime())];
   const skewMs = Math.max(behindMs, aheadMs);
   if (skewMs > Math.max(skewMinMs, (sentMs - atMs) * skewShare)) {
     throw timeLookupFailure(`the clocks of this machine and of the member differ by ${Math.round(skewMs / 1000)}s`);

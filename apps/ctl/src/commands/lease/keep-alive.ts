@@ -7,7 +7,7 @@ import { ExitCode } from "../../exit-codes.js";
 import { defineCommand } from "../../cli/command.js";
 import type { Forms } from "../../output/forms.js";
 import { hexId } from "../../output/key-values.js";
-import type { World } from "../../world.js";
+import type { ProcessIo } from "../../process-io.js";
 import { parseLeaseId } from "../lease-id.js";
 import { badArguments, fieldsBelowHeader } from "../message-forms.js";
 import { leaseField, leaseForms } from "./lease-forms.js";
@@ -40,8 +40,7 @@ export const leaseKeepAlive = defineCommand({
     const session = await context.connect();
     if (context.flags.once) return formsOf(await renewOrFail(session, id), id);
     let hasRenewed = false;
-    // `world` provides all I/O of the process, including its clock, so that tests can replace it.
-    for await (const response of renewals(session, id, context.world)) {
+    for await (const response of renewals(session, id, context.io)) {
       hasRenewed = true;
       context.print(formsOf(response, id));
     }
@@ -71,8 +70,8 @@ async function renewOrFail(session: Session, id: bigint): Promise<LeaseKeepAlive
 }
 
 /** Yields each confirmed renewal. Ends when the lease is gone, or when its TTL has passed without a confirmation. */
-async function* renewals(session: Session, id: bigint, world: World): AsyncGenerator<LeaseKeepAliveResponse, void> {
-  const { clock } = world;
+async function* renewals(session: Session, id: bigint, io: ProcessIo): AsyncGenerator<LeaseKeepAliveResponse, void> {
+  const { clock } = io;
   // The TTL of the last confirmed renewal, and the time until which it guarantees that the lease is alive.
   let alive: { readonly untilMs: number; readonly ttlMs: number } | undefined;
   for (;;) {

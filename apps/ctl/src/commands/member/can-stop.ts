@@ -26,7 +26,7 @@ the links between followers, so move the leadership away from such a member befo
     const [wanted = "", ...more] = context.args;
     if (wanted === "" || more.length > 0)
       throw new CommandFailure(ExitCode.BadArguments, "expected the name or the ID of one member");
-    const { clock } = context.world;
+    const { clock } = context.io;
     const session = await context.connect();
     for (const endMs = clock.nowMs() + context.flags.wait; ; await pause(context, retryMs)) {
       const cluster = await observeCluster(context, session).catch((error: unknown) => {

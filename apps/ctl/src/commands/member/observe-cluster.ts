@@ -73,8 +73,8 @@ export async function observeCluster(context: Context, session: Session): Promis
   };
 }
 
-export function pause({ world }: Context, ms: number): Promise<void> {
-  return new Promise((resolve) => world.clock.after(ms, resolve));
+export function pause({ io }: Context, ms: number): Promise<void> {
+  return new Promise((resolve) => io.clock.after(ms, resolve));
 }
 
 /**

@@ -23,14 +23,13 @@ export const memberRepair = defineCommand({
   long: `Replaces the database of a running member by a verified copy from another member, waits until it is back,
 and disarms its CORRUPT alarm. The member keeps its ID and its WAL, and is unavailable meanwhile.`,
   async run(context) {
-    // `world` provides all I/O of the process, including its clock, so that tests can replace it.
-    const { timeoutMs, world } = context;
+    const { timeoutMs, io } = context;
     const memberId = readMemberId(context.args);
     const session = await context.connect();
     const before = await session.call(rpcs.repair, { memberId }, { timeoutMs });
     // The member's count of repairs so far. A higher count shows that this repair is over.
     const repairs = integrityOf(before, memberId)?.repairs ?? 0n;
-    const progress = new Progress(world);
+    const progress = new Progress(io);
     const after = await awaitRepair(session, { memberId, repairs }, { context, progress }).finally(() =>
       progress.end(),
     );
@@ -66,7 +65,7 @@ async function awaitRepair(
   { memberId, repairs }: Readonly<{ memberId: bigint; repairs: bigint }>,
   { context, progress }: Readonly<{ context: CommandContext<FlagTable>; progress: Progress }>,
 ): Promise<IntegrityResponse> {
-  const { clock } = context.world;
+  const { clock } = context.io;
   for (let lastStatusMs = clock.nowMs(); clock.nowMs() - lastStatusMs < noStatusTimeoutMs; await delay(pollMs)) {
     let state: string;
     try {

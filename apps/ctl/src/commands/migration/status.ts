@@ -119,7 +119,7 @@ async function statusOfEtcd(survey: ClusterSurvey, compare: boolean): Promise<Mi
 }
 
 function comparisonTimeoutOf(context: CommandContext<FlagTable>): number {
-  const isGiven = context.isGiven("command-timeout") || (context.world.env.ETCDCTL_COMMAND_TIMEOUT ?? "") !== "";
+  const isGiven = context.isGiven("command-timeout") || (context.io.env.ETCDCTL_COMMAND_TIMEOUT ?? "") !== "";
   return isGiven ? context.timeoutMs : comparisonTimeoutMsDefault;
 }
 

@@ -9,7 +9,7 @@ import { readTlsSettings } from "../../connection/tls-settings.js";
 import { ExitCode } from "../../exit-codes.js";
 import type { CommandContext } from "../../cli/command.js";
 import type { FlagTable } from "../../cli/flag-table.js";
-import type { HttpResponse } from "../../world.js";
+import type { HttpResponse } from "../../process-io.js";
 
 /** A member that responded. */
 export type ReachedMember = Readonly<{
@@ -44,8 +44,7 @@ export function connectWithoutArguments(context: CommandContext<FlagTable>): Pro
 
 /** Reaches each member at one of the given endpoints, or else at the client URLs that it advertises. */
 export async function surveyCluster(context: CommandContext<FlagTable>, session: Session): Promise<ClusterSurvey> {
-  // `world` is the process's I/O interface, which makes the connections that are not gRPC.
-  const { timeoutMs, world } = context;
+  const { timeoutMs, io } = context;
   const { client } = session;
   const { members } = await session.call(rpcs.memberList, {}, { timeoutMs });
   const endpoints = [...new Set([...session.endpoints, ...members.flatMap(({ clientURLs }) => clientURLs)])];
@@ -70,13 +69,13 @@ export async function surveyCluster(context: CommandContext<FlagTable>, session:
       unreached.push({ member, reason: errorText(migrationStatus) });
     else reached.push({ member, endpoint, status, runs: isEtcdResponse(migrationStatus) ? "etcd" : "quorate" });
   }
-  const tls = readTlsSettings(context.globals, (flag) => context.isGiven(flag), world);
+  const tls = readTlsSettings(context.globals, (flag) => context.isGiven(flag), io);
   const fetch: ClusterSurvey["fetch"] = ({ endpoint }, path, limitMs) =>
-    world.httpGetFromMember(endpoint, tls, path, limitMs);
+    io.httpGetFromMember(endpoint, tls, path, limitMs);
   const fetchText: ClusterSurvey["fetchText"] = async (member, path) => (await fetch(member, path))?.body;
-  const certificatesAt: ClusterSurvey["certificatesAt"] = (url) => world.fetchCertificates(url, tls, timeoutMs);
+  const certificatesAt: ClusterSurvey["certificatesAt"] = (url) => io.fetchCertificates(url, tls, timeoutMs);
   const exchange: ClusterSurvey["exchange"] = async (url, protocol, text) =>
-    (await world.exchangeBytes?.(url, tls, { protocol, text, timeoutMs }).catch(() => "")) ?? "";
+    (await io.exchangeBytes?.(url, tls, { protocol, text, timeoutMs }).catch(() => "")) ?? "";
   return { session, timeoutMs, reached, unreached, fetchText, fetch, certificatesAt, exchange };
 }
 

@@ -41,8 +41,7 @@ async function readUser(
   text: string,
   context: CommandContext<typeof addFlags>,
 ): Promise<Pick<AuthUserAddRequest, "name" | "password" | "options">> {
-  // `world` is the process's I/O interface, which prompts for the password.
-  const { flags, world } = context;
+  const { flags, io } = context;
   const options = { noPassword: flags["no-password"] };
   const given = flags["new-user-password"];
   if (options.noPassword && given !== "")
@@ -51,7 +50,7 @@ async function readUser(
   if (context.isGiven("new-user-password")) return { name: text, password: checkedPassword(given), options };
   const colon = text.indexOf(":");
   if (colon < 0) {
-    return { name: text, password: await readPassword(text, { isInteractive: flags.interactive }, world), options };
+    return { name: text, password: await readPassword(text, { isInteractive: flags.interactive }, io), options };
   }
   if (colon === 0) throw badArguments("empty user name is not allowed");
   return { name: text.slice(0, colon), password: checkedPassword(text.slice(colon + 1)), options };
@@ -65,7 +64,7 @@ export const userPasswd = defineCommand({
   async run(context) {
     const [name = ""] = context.args;
     if (context.args.length !== 1) throw badArguments("user passwd command requires user name as its argument");
-    const password = await readPassword(name, { isInteractive: context.flags.interactive }, context.world);
+    const password = await readPassword(name, { isInteractive: context.flags.interactive }, context.io);
     const session = await context.connect();
     const response = await session.call(rpcs.userChangePassword, { name, password });
     return doneForms(AuthUserChangePasswordResponse, response, "Password updated");

@@ -1,20 +1,19 @@
 import { readLine } from "../../cli/read-line.js";
-import type { World } from "../../world.js";
+import type { ProcessIo } from "../../process-io.js";
 import { badArguments } from "../message-forms.js";
 
 /**
  * Reads a user's new password, by prompting twice or from one line of standard input.
- * @param world the process's I/O interface.
  * @throws CommandFailure, exit code 128, if `checkedPassword` rejects it or the two inputs differ.
  */
 export async function readPassword(
   user: string,
   options: { readonly isInteractive: boolean },
-  world: World,
+  io: ProcessIo,
 ): Promise<string> {
-  if (!options.isInteractive) return checkedPassword(await readLine(world.stdin));
-  const first = checkedPassword(await world.prompt(`Password of ${user}: `, { isSecret: true }));
-  const second = await world.prompt(`Type password of ${user} again for confirmation: `, { isSecret: true });
+  if (!options.isInteractive) return checkedPassword(await readLine(io.stdin));
+  const first = checkedPassword(await io.prompt(`Password of ${user}: `, { isSecret: true }));
+  const second = await io.prompt(`Type password of ${user} again for confirmation: `, { isSecret: true });
   if (first !== second) throw badArguments("given passwords are different");
   return first;
 }

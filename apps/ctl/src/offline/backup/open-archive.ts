@@ -16,7 +16,7 @@ import { ExitCode } from "../../exit-codes.js";
 import type { CommandContext } from "../../cli/command.js";
 import type { FlagTable } from "../../cli/flag-table.js";
 import { checkOutputFormat } from "../../output/forms.js";
-import type { World } from "../../world.js";
+import type { ProcessIo } from "../../process-io.js";
 import { withFileFailures } from "../file-failure.js";
 import { offlineValues, requireArguments } from "../offline-flags.js";
 
@@ -53,15 +53,15 @@ const nonEmpty = (value: string): string | undefined => (value === "" ? undefine
 /** Opens the archive at a URL without reading it. The caller closes its store. @throws CommandFailure, ArchiveError */
 export function archiveAt(
   url: string,
-  context: Pick<CommandContext<typeof archiveReadFlags>, "flags" | "world" | "isGiven">,
+  context: Pick<CommandContext<typeof archiveReadFlags>, "flags" | "io" | "isGiven">,
   { signal, ...encryption }: { signal: AbortSignal } & Pick<S3Options, "serverSideEncryption" | "kmsKeyId">,
 ): Archive {
-  const { flags, world } = context;
+  const { flags, io } = context;
   const addressing = flags["s3-addressing"];
   if (!["auto", "path", "virtual"].includes(addressing))
     throw badArguments("--s3-addressing must be auto, path or virtual");
-  world.tuneForArchive?.("listing");
-  const key = context.isGiven("key-file") ? parseKey(world.readFile(flags["key-file"])) : undefined;
+  io.tuneForArchive?.("listing");
+  const key = context.isGiven("key-file") ? parseKey(io.readFile(flags["key-file"])) : undefined;
   const store = openObjectStore(url, {
     endpoint: nonEmpty(flags["s3-endpoint"]),
     region: nonEmpty(flags["s3-region"]),
@@ -81,15 +81,14 @@ export async function withArchive<T>(
 ): Promise<T> {
   requireArguments(context, 1);
   checkOutputFormat(offlineValues(context)["write-out"]);
-  // `world` is the process's I/O interface: files, signals and runtime settings.
-  const { flags, world, args } = context;
+  const { flags, io, args } = context;
   const [sse, kmsKeyId] = [nonEmpty(flags["s3-sse"]), nonEmpty(flags["s3-sse-kms-key-id"])];
   if (sse !== undefined && sse !== "AES256" && sse !== "aws:kms")
     throw badArguments("--s3-sse must be AES256 or aws:kms");
   if (kmsKeyId !== undefined && sse !== "aws:kms") throw badArguments("--s3-sse-kms-key-id requires --s3-sse=aws:kms");
   const interrupt = new AbortController();
   const { signal } = interrupt;
-  const release = world.onInterrupt(() => interrupt.abort(new CommandFailure(ExitCode.Interrupted, "interrupted")));
+  const release = io.onInterrupt(() => interrupt.abort(new CommandFailure(ExitCode.Interrupted, "interrupted")));
   const throwIfInterrupted = async (): Promise<void> => {
     // Signal handlers run between event loop iterations, so let a whole iteration pass.
     await setImmediate();
@@ -121,8 +120,8 @@ export async function withArchive<T>(
  * Loads the function that opens a database with the server's state machine, to replay the archived log into it. It is
  * loaded lazily, because few commands need it.
  */
-export async function loadReplicaOpener(world: World) {
-  world.tuneForArchive?.("replaying");
+export async function loadReplicaOpener(io: ProcessIo) {
+  io.tuneForArchive?.("replaying");
   return (await import("@quorate/state-machine/replay")).openReplica;
 }
 

@@ -2,7 +2,7 @@ import type { ReplayProgress } from "@quorate/backup";
 import { formatGoBytes } from "@quorate/common/internal";
 import { Progress } from "../../output/progress.js";
 import { isAnsiTerminal } from "../../output/terminal-text.js";
-import type { World } from "../../world.js";
+import type { ProcessIo } from "../../process-io.js";
 
 const lineEveryMs = 2000;
 const barColumns = 20;
@@ -21,16 +21,15 @@ export const replayText = (progress: ReplayProgress): string =>
  * replaying the log.
  */
 export class StepProgress {
-  /** The process's I/O interface, for standard error and the clock. */
-  readonly #world: World;
+  readonly #io: ProcessIo;
   readonly #terminal: Progress;
   /** The steps for which a line has been printed. `#lastMs` is the time of the last line. */
   readonly #steps = new Set<string>();
   #lastMs = 0;
 
-  constructor(world: World) {
-    this.#world = world;
-    this.#terminal = new Progress(world);
+  constructor(io: ProcessIo) {
+    this.#io = io;
+    this.#terminal = new Progress(io);
   }
 
   /** @param fraction the completed fraction of the work, from 0 to 1. If it is given, a progress bar is shown. */
@@ -40,12 +39,12 @@ export class StepProgress {
   };
 
   show(step: string, text: string): void {
-    const world = this.#world;
-    if (isAnsiTerminal(world.stderr, world)) return this.#terminal.show(() => text);
-    if (this.#steps.has(step) && world.clock.nowMs() - this.#lastMs < lineEveryMs) return;
+    const io = this.#io;
+    if (isAnsiTerminal(io.stderr, io)) return this.#terminal.show(() => text);
+    if (this.#steps.has(step) && io.clock.nowMs() - this.#lastMs < lineEveryMs) return;
     this.#steps.add(step);
-    this.#lastMs = world.clock.nowMs();
-    world.stderr.write(`${text}\n`);
+    this.#lastMs = io.clock.nowMs();
+    io.stderr.write(`${text}\n`);
   }
 
   end(): void {

@@ -77,10 +77,9 @@ async function restorePlan(
   plan: Plan,
   rule: RevisionRule,
 ): Promise<Forms> {
-  // `world` provides all I/O of the process, including its clock, so that tests can replace it.
-  const { flags, world } = context;
-  const progress = new StepProgress(world);
-  const clock = clockOf(world);
+  const { flags, io } = context;
+  const progress = new StepProgress(io);
+  const clock = clockOf(io);
   const writesDataDir = flags.output === "";
   const directories = targetDirectoriesOf(flags);
   // The point that the restore reaches. `build` replaces this initial value.
@@ -92,7 +91,7 @@ async function restorePlan(
       archive,
       { plan, directory },
       {
-        openReplica: await loadReplicaOpener(world),
+        openReplica: await loadReplicaOpener(io),
         onProgress: progress.onReplayProgress,
         onSkipped: (error) => context.warn(`Using other objects, which give the same state, because ${error.message}.`),
       },
@@ -117,11 +116,11 @@ async function restorePlan(
       await writeSnapshotFile(
         flags.output,
         { build, throwIfInterrupted, etcdMinor: etcdMinorOf(context) },
-        { world, clock },
+        { io, clock },
       );
       return report(plan, reached, { path: flags.output, revision: reached.revision, hasPeers: false });
     }
-    const logger = consoleLog(world);
+    const logger = consoleLog(io);
     const { member, cluster, members } = await deriveIdentity(flags, logger);
     const hasPeers = members.length > 1;
     checkTarget(directories);
@@ -139,7 +138,7 @@ async function restorePlan(
       const bump = bumpRevision();
       if (bump !== undefined) {
         const start = { revision: reached.revision + bump, member, hasPeers };
-        await refuseRepeatedRevisions(archive, { catalog, start, directory }, await loadReplicaOpener(world));
+        await refuseRepeatedRevisions(archive, { catalog, start, directory }, await loadReplicaOpener(io));
       }
       return path;
     };

@@ -5,7 +5,7 @@ import { type Clock, silentLogger } from "@quorate/common";
 import { openDatabaseFile, writeEtcdFile } from "@quorate/datadir";
 import { lockFile, viewForEtcd } from "@quorate/datadir/internal";
 import { lockDirectory } from "@quorate/wal";
-import type { World } from "../../world.js";
+import type { ProcessIo } from "../../process-io.js";
 
 /**
  * Writes a snapshot in etcd's format. All work happens in a directory beside it, which the next
@@ -20,8 +20,7 @@ export async function writeSnapshotFile(
     /** The etcd release that will restore the file, such as 5 for 3.5. */
     etcdMinor?: number | undefined;
   }>,
-  // `world` is the process's I/O interface, which renames the file durably.
-  { world, clock }: Readonly<{ world: World; clock: Clock }>,
+  { io, clock }: Readonly<{ io: ProcessIo; clock: Clock }>,
 ): Promise<void> {
   if (lstatSync(path, { throwIfNoEntry: false }) !== undefined)
     throw new Error(`${path} exists, and nothing is overwritten`);
@@ -50,7 +49,7 @@ export async function writeSnapshotFile(
     for await (const bytes of createReadStream(file, { highWaterMark: 1 << 20 })) digest.update(bytes);
     appendFileSync(file, digest.digest(), { flush: true });
     await work.throwIfInterrupted();
-    world.renameFile(file, path);
+    io.renameFile(file, path);
   } finally {
     lock.release();
     rmSync(stagingDir, { recursive: true, force: true });

@@ -40,9 +40,8 @@ The result is written to the archive, where the cluster reads it for "backup sta
       const acceptsDamage = context.flags["accept-damage"];
       if (acceptsDamage && context.flags["no-record"])
         throw badArguments("only one of --accept-damage and --no-record can be given");
-      const progress = new StepProgress(context.world);
-      // `openReplica` opens the database into which the log is replayed. `world` is the process's I/O interface.
-      const ports = { openReplica: await loadReplicaOpener(context.world), onProgress: progress.onReplayProgress };
+      const progress = new StepProgress(context.io);
+      const ports = { openReplica: await loadReplicaOpener(context.io), onProgress: progress.onReplayProgress };
       const directory = mkdtempSync(join(context.flags["temp-dir"] || tmpdir(), "quorate-verify-"));
       const verifying = verifyArchive(archive, { catalog, timelineId, directory, acceptsDamage }, ports);
       const {
@@ -63,7 +62,7 @@ The result is written to the archive, where the cluster reads it for "backup sta
       // `record` is the summary of the verification that is stored in the archive.
       const isDefaultTimeline = timelineId === undefined || timelineId === defaultTimeline(catalog)?.id;
       if (record !== undefined && isDefaultTimeline && !context.flags["no-record"]) {
-        await writeVerification(archive, { ...record, timeMs: clockOf(context.world).wallMs() }).catch(
+        await writeVerification(archive, { ...record, timeMs: clockOf(context.io).wallMs() }).catch(
           (error: unknown) => {
             // Permission to read is enough for the verification itself.
             if (!(error instanceof StoreError)) throw error;

@@ -8,7 +8,7 @@ import type { BackupReader } from "../../commands/history/source.js";
 import { badArguments } from "../../commands/message-forms.js";
 import { ExitCode } from "../../exit-codes.js";
 import { Progress } from "../../output/progress.js";
-import { ClosedPipe } from "../../world.js";
+import { ClosedPipe } from "../../process-io.js";
 import { archiveAt, listArchive } from "../backup/open-archive.js";
 import { failureText } from "../file-failure.js";
 import { ArchiveHistory } from "./archive-history.js";
@@ -17,17 +17,17 @@ import type { Workspace } from "./workspace.js";
 
 /** The temporary files hold the cluster's data without encryption, so they are removed after every ending signal. */
 export const readBackup: BackupReader = async (context, selection, work) => {
-  const { flags, world } = context;
+  const { flags, io } = context;
   // A cluster rejects this too.
   if (selection.range.key.length === 0) throw badArguments("the key is empty: pass --prefix to select all keys");
   const interrupt = new AbortController();
   const { signal } = interrupt;
-  const progress = new Progress(world);
+  const progress = new Progress(io);
   /** Run in reverse order at the end. */
   const cleanups: (() => void | Promise<void>)[] = [];
   try {
     const abort = () => interrupt.abort(new CommandFailure(ExitCode.Interrupted, "interrupted"));
-    cleanups.push(world.onInterrupt(abort, ["SIGINT", "SIGTERM", "SIGHUP", "SIGQUIT"]));
+    cleanups.push(io.onInterrupt(abort, ["SIGINT", "SIGTERM", "SIGHUP", "SIGQUIT"]));
     const root = mkdtempSync(join(flags["temp-dir"] || tmpdir(), "quorate-history-"));
     cleanups.push(() => rmSync(root, { recursive: true, force: true }));
     const workspace: Workspace = {
@@ -43,13 +43,13 @@ export const readBackup: BackupReader = async (context, selection, work) => {
     };
     if (flags.archive === "") {
       // Both phases together limit the garbage that V8 keeps, of which a snapshot leaves as much as an archive.
-      for (const phase of ["listing", "replaying"] as const) world.tuneForArchive?.(phase);
+      for (const phase of ["listing", "replaying"] as const) io.tuneForArchive?.(phase);
       return await work(await readSnapshot(flags.snapshot, workspace));
     }
     const archive = archiveAt(flags.archive, context, { signal });
     cleanups.push(() => archive.store.close?.());
     const catalog = await listArchive(archive);
-    world.tuneForArchive?.("replaying");
+    io.tuneForArchive?.("replaying");
     return await work(new ArchiveHistory({ archive, catalog, timelineName: flags.timeline || undefined }, workspace));
   } catch (error) {
     if (error instanceof CommandFailure || error instanceof ClientError || error instanceof ClosedPipe) throw error;

@@ -1,7 +1,7 @@
 // The guard is a second process of this program, between `lock` and its command. If `lock` is killed, nothing renews
 // the lock any more, so the guard kills the job. Only an ancestor that is a subreaper can find all of its processes.
 import { constants } from "node:os";
-import type { ChildEnd } from "../../world.js";
+import type { ChildEnd } from "../../process-io.js";
 import { failureToStart } from "../child.js";
 import { type CLibrary, loadCLibrary } from "./c-library.js";
 import type { Inheritance } from "./inheritance.js";

@@ -1,5 +1,5 @@
 import { constants } from "node:os";
-import type { Job, ProgramOptions } from "../../world.js";
+import type { Job, ProgramOptions } from "../../process-io.js";
 import { loadCLibrary } from "./c-library.js";
 import type { Inheritance } from "./inheritance.js";
 import { canListProcesses, descendants, type JobProcesses, processGroup } from "./job-processes.js";

@@ -1,6 +1,6 @@
 import type { ChildProcess, StdioOptions } from "node:child_process";
 import { constants } from "node:os";
-import type { ChildEnd, ProgramOptions } from "../../world.js";
+import type { ChildEnd, ProgramOptions } from "../../process-io.js";
 import { endOf } from "../child.js";
 import { type GuardReport, type GuardRequest, guardVariable } from "./guard.js";
 import type { Inheritance } from "./inheritance.js";

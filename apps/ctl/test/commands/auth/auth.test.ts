@@ -6,7 +6,7 @@ import {
   AuthUserGrantRoleResponse,
 } from "@quorate/proto";
 import { describe, expect, it } from "vitest";
-import { runFake } from "../../fake-world.js";
+import { runFake } from "../../fake-process-io.js";
 import { header } from "../../fake-responses.js";
 
 const noRole = { status: 9, message: "etcdserver: root user does not have root role", wasSent: true };

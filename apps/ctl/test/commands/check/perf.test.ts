@@ -3,7 +3,7 @@ import { ClientError } from "@quorate/client";
 import { describe, expect, it } from "vitest";
 import { RequestStats } from "../../../src/commands/check/load.js";
 import { evaluate } from "../../../src/commands/check/perf.js";
-import { type FakeSettings, runFake } from "../../fake-world.js";
+import { type FakeSettings, runFake } from "../../fake-process-io.js";
 import { responses } from "../../fake-responses.js";
 
 const plan = { writesPerSecond: 100, clients: 10, seconds: 10 };
@@ -12,12 +12,12 @@ const plan = { writesPerSecond: 100, clients: 10, seconds: 10 };
 async function outcomesOf(...seconds: number[]): Promise<RequestStats> {
   const outcomes = new RequestStats();
   let nowMs = 0;
-  const world = { clock: { nowMs: () => nowMs, after: () => ({ cancel() {} }) } };
+  const io = { clock: { nowMs: () => nowMs, after: () => ({ cancel() {} }) } };
   for (const one of seconds) {
     const request = async () => {
       nowMs += one * 1_000;
     };
-    await outcomes.measure(request, world);
+    await outcomes.measure(request, io);
   }
   return outcomes;
 }
@@ -51,10 +51,10 @@ describe("verdict", () => {
 
   it("lists what failed, and how often", async () => {
     const outcomes = await outcomesOf(...Array.from({ length: 950 }, () => 0.01));
-    const world = { clock: { nowMs: () => 0, after: () => ({ cancel() {} }) } };
+    const io = { clock: { nowMs: () => 0, after: () => ({ cancel() {} }) } };
     const refused = () => Promise.reject(new ClientError({ code: "client/closed", message: "gone" }));
     for (let time = 0; time < 2; time++) {
-      await outcomes.measure(refused, world);
+      await outcomes.measure(refused, io);
     }
     const { lines, isGood } = evaluate(outcomes, plan, 10);
     expect(lines.slice(0, 2)).toEqual(["FAIL: too many errors", "FAIL: ERROR(gone) -> 2"]);

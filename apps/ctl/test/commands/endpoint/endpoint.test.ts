@@ -1,6 +1,6 @@
 import { AlarmResponse, MemberListResponse, RangeResponse } from "@quorate/proto";
 import { describe, expect, it } from "vitest";
-import { type FakeSettings, runFake } from "../../fake-world.js";
+import { type FakeSettings, runFake } from "../../fake-process-io.js";
 import { responses, header } from "../../fake-responses.js";
 
 const refused = { status: 3, message: "etcdserver: user name is empty", wasSent: true };

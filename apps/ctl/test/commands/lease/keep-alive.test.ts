@@ -1,6 +1,6 @@
 import { LeaseKeepAliveResponse } from "@quorate/proto";
 import { describe, expect, it } from "vitest";
-import { type FakeResponse, type FakeSettings, runFake } from "../../fake-world.js";
+import { type FakeResponse, type FakeSettings, runFake } from "../../fake-process-io.js";
 import { header } from "../../fake-responses.js";
 
 const id = 0x694d81417acd4754n;

@@ -5,7 +5,7 @@ import { openHttp2Transport } from "../connection/http2-transport.js";
 import { systemClock } from "../connection/system-clock.js";
 import type { TransportOptions } from "../connection/transport-options.js";
 import { argumentText } from "../cli/argument-bytes.js";
-import type { World } from "../world.js";
+import type { ProcessIo } from "../process-io.js";
 import { runProgram } from "./child.js";
 import { readInheritance } from "./job/inheritance.js";
 import { startJob } from "./job/job.js";
@@ -42,8 +42,8 @@ export function ignoresSighup(): boolean {
   return process.env.QUORATE_OUTLIVES_TERMINAL === "true";
 }
 
-/** Implements `World`, the I/O interface of commands, with the operating system. */
-export function realWorld(programName: string): World {
+/** Implements `ProcessIo` with the operating system. */
+export function realProcessIo(programName: string): ProcessIo {
   const stdin = standardInput();
   // It is read before this process opens any file or socket, and only if it may be needed.
   const inheritance = process.argv.includes("lock") ? readInheritance() : undefined;

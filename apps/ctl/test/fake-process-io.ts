@@ -11,7 +11,7 @@ import type {
 import type { TransportOptions } from "../src/connection/transport-options.js";
 import { rootCommand } from "../src/commands.js";
 import { runCommandLine } from "../src/cli/run.js";
-import type { ChildEnd, OutputFile, World } from "../src/world.js";
+import type { ChildEnd, OutputFile, ProcessIo } from "../src/process-io.js";
 
 /** What a member answers: a message, or how the call fails. */
 export type FakeResponse = Uint8Array | CallFailure | "silent";
@@ -82,7 +82,7 @@ export async function runFake(argv: readonly string[], settings: FakeSettings = 
   const into = (list: Uint8Array[]) => ({
     write: (chunk: string | Uint8Array) => void list.push(typeof chunk === "string" ? Buffer.from(chunk) : chunk),
   });
-  const world: World = {
+  const io: ProcessIo = {
     programName: settings.programName ?? "etcdctl",
     env: settings.env ?? {},
     stdin: { ...fakeInput(settings.stdin ?? ""), isTerminal: settings.isTerminal ?? false },
@@ -116,7 +116,7 @@ export async function runFake(argv: readonly string[], settings: FakeSettings = 
     onInterrupt: () => () => {},
     prompt: async () => settings.passwords?.shift() ?? "",
   };
-  const exitCode = await runCommandLine(rootCommand(world.programName), argv, world);
+  const exitCode = await runCommandLine(rootCommand(io.programName), argv, io);
   const lines = Buffer.concat(err)
     .toString()
     .split(/(?<=\n)/);
@@ -140,7 +140,7 @@ const realClock: Clock = {
   },
 };
 
-function fakeInput(input: string | Uint8Array | AsyncIterable<string>): World["stdin"] {
+function fakeInput(input: string | Uint8Array | AsyncIterable<string>): ProcessIo["stdin"] {
   return {
     isTerminal: false,
     async all() {

@@ -64,8 +64,8 @@ export interface Job {
   signalAll(signal: "SIGTERM" | "SIGKILL"): void;
 }
 
-/** The interface through which commands do all their I/O. `realWorld` implements it, and tests inject a fake. */
-export interface World {
+/** The interface through which commands do all their I/O. `realProcessIo` implements it, and tests inject a fake. */
+export interface ProcessIo {
   /** The name this program was called by: "quoratectl" or "etcdctl". */
   readonly programName: string;
   readonly env: Readonly<Record<string, string | undefined>>;

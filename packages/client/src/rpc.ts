@@ -84,7 +84,7 @@ export const rpcs = {
     proto.MigrationFinishRequest,
     proto.MigrationFinishResponse,
   ]),
-  /** Quorate's own: the witness, an object store that decides which of two voters may continue alone. */
+  /** Quorate's own: the witness. */
   witnessAdd: rpc("/quoratepb.Witness/Add", () => [proto.WitnessAddRequest, proto.WitnessAddResponse]),
   witnessRemove: rpc("/quoratepb.Witness/Remove", () => [proto.WitnessRemoveRequest, proto.WitnessRemoveResponse]),
   witnessStatus: rpc("/quoratepb.Witness/Status", () => [proto.WitnessStatusRequest, proto.WitnessStatusResponse]),

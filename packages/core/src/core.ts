@@ -119,7 +119,7 @@ export type Core = CoreParts &
     memberConditions: MemberConditions;
     /** Moves clients and the leadership away from a faulty member. */
     availability: Availability;
-    /** Lets one of two voters become a quorum by itself, through a claim in an external store. */
+    /** Lets one of two voters become a quorum by itself, through a claim at the witness. */
     witness: ClaimKeeper;
     changeMembers: ChangeMembers;
     requesters: Requesters;

@@ -99,7 +99,7 @@ type DriverDependencies = Readonly<{
   voteDelay: VoteDelay;
   /** Moves clients and the leadership away from a faulty member. */
   availability: Pick<Availability, "shouldDrop" | "stepped" | "handleRaftEvent">;
-  /** Lets one of two voters become a quorum by itself, through a claim in an external store. */
+  /** Lets one of two voters become a quorum by itself, through a claim at the witness. */
   witness: Pick<ClaimKeeper, "shouldDrop" | "handleRaftEvent">;
   /** Keeps the proposals that this member has sent to the leader, to repeat those that a leader change loses. */
   forwarded: ForwardedProposals;

@@ -126,7 +126,7 @@ export class MemberCore implements CoreLink {
     return this.#core.availability;
   }
 
-  /** The state of the external store that decides which of two voters may continue alone. */
+  /** The state of the witness. */
   get witness(): Pick<Core["witness"], "report" | "totals"> {
     return this.#core.witness;
   }

@@ -36,7 +36,7 @@ type RaftHookDependencies = Readonly<{
   leaderLease: LeaderLease;
   /** Moves clients and the leadership away from a faulty member (fault masking). */
   availability: Availability;
-  /** Lets one of two voters become a quorum by itself, through a claim in an external store. */
+  /** Lets one of two voters become a quorum by itself, through a claim at the witness. */
   witness: ClaimKeeper;
   heartbeats: HeartbeatMonitor;
   apiStateReporter: ApiStateReporter;

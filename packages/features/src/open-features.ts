@@ -39,7 +39,7 @@ export type FeatureAccess = Readonly<{
   backup: MemberBackup | undefined;
   /** Scrubs (full verifications of the WAL and the database), and the response to corruption. */
   integrity: Integrity;
-  /** Whether a cluster of two voters and a witness (an external object store) would survive the loss of either. */
+  /** Whether a cluster of two voters and a witness would survive the loss of either. */
   witnessStatus: Pick<WitnessStatus, "isRedundant">;
   /** Counts the reads that an API thread has served itself. */
   addLoad(period: LoadPeriod): void;

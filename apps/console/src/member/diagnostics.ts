@@ -116,7 +116,6 @@ export type MemberCondition = Readonly<{
   version?: string;
   learner?: boolean;
   backup?: BackupState;
-  /** The witness is a bucket or shared directory that decides which of two voters may continue alone. */
   witness?: Readonly<{
     url?: string;
     /** The last record that the member has read there. It names the members which have all acknowledged writes. */

@@ -20,8 +20,8 @@ export type MemberHealth = Readonly<{
   /** Quorate's version. etcd reports none. */
   version: string | undefined;
   /**
-   * Whether a two-voter cluster with a witness (an external tiebreaker) would survive the loss of either member.
-   * Undefined without a witness. The value comes from the metrics, because only root may request a diagnosis.
+   * Whether a two-voter cluster with a witness would survive the loss of either member. Undefined without a witness.
+   * The value comes from the metrics, because only root may request a diagnosis.
    */
   isRedundant: boolean | undefined;
   authRevision: number | undefined;

@@ -13,10 +13,7 @@ export function readHistogram(
   return found;
 }
 
-/**
- * Whether the cluster would survive the loss of either of its two voters. Undefined without a witness (an external
- * tiebreaker).
- */
+/** Whether the cluster would survive the loss of either of its two voters. Undefined without a witness. */
 export function readRedundancy(text: string): boolean | undefined {
   const value = /^quorate_witness_redundant\{.*\} (\d)/m.exec(text)?.[1];
   return value === undefined ? undefined : value === "1";

@@ -79,7 +79,7 @@ function respondingMembersOf({ response }: View): MemberCondition[] {
 
 export function hasQuorum({ response }: View): boolean {
   const voters = response.members.filter(({ learner }) => !learner);
-  // The witness, an external tiebreaker, can let one of two voters be a quorum alone.
+  // The witness can let one of two voters be a quorum alone.
   if (voters.some(({ witness }) => witness?.alone === true)) return true;
   return 2 * voters.filter(({ silent }) => !silent).length > voters.length;
 }

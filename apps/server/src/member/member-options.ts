@@ -84,7 +84,7 @@ export type MemberPorts = Readonly<{
   processCondition?: CorePorts["processCondition"];
   /** Absent: no continuous backup. */
   createBackup?: CreateBackup | undefined;
-  /** Opens the witness, the object store that decides which of two voters may continue alone. */
+  /** Opens the witness. */
   openWitness?: CorePorts["openWitness"];
   /** Absent: every forced start is carried out. */
   confirmForce?: ConfirmForce | undefined;

@@ -8,8 +8,8 @@ type Core = Pick<Member["core"], "witness" | "witnessStatus">;
 type Read = (now: WitnessReport & Core["witness"]["totals"] & Readonly<{ isRedundant: boolean }>) => number | boolean;
 
 /**
- * The witness is an object store whose records name the voters that have all acknowledged writes. A claim is a record
- * that names one of two voters, which may then serve alone. A release ends that with a record that names both again.
+ * A claim is a record that names one of two voters, which may then serve alone. A release ends that with a record that
+ * names both again.
  */
 const families: Readonly<Record<string, readonly [help: string, read: Read]>> = {
   quorate_witness_redundant: [

@@ -48,7 +48,7 @@ function unlessExists(error: unknown): false {
 export class DirectoryStore implements ConditionalStore {
   readonly #root: string;
   readonly #purpose: StorePurpose;
-  /** A backup's directory is created on demand. That of a witness, the arbiter of two voters, must already exist. */
+  /** A backup's directory is created on demand. That of a witness must already exist. */
   readonly #createsRoot: boolean;
   /** The folders from which abandoned temporary files have been removed. */
   readonly #cleanedFolders = new Set<string>();

@@ -1,7 +1,4 @@
-/**
- * What a store is for. A witness is an object store that decides which of two voters may continue alone. Messages name
- * the purpose, and the directory of a witness must already exist.
- */
+/** What a store is for. Messages name the purpose, and the directory of a witness must already exist. */
 export type StorePurpose = "backup" | "witness";
 
 export type ObjectInfo = Readonly<{ name: string; bytes: number }>;

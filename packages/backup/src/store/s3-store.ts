@@ -38,10 +38,7 @@ export class S3Store implements ConditionalStore {
   readonly #prefix: string;
   readonly #options: S3Options;
   readonly #clients: S3Clients;
-  /**
-   * Undefined for a witness, the arbiter of two voters, which has deadlines of seconds and must learn of throttling at
-   * once.
-   */
+  /** Undefined for a witness, which has deadlines of seconds and must learn of throttling at once. */
   readonly #throttling: Throttling | undefined;
 
   constructor(location: { bucket: string; prefix: string }, options: S3Options & Readonly<{ purpose?: StorePurpose }>) {

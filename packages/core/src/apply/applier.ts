@@ -97,7 +97,7 @@ type ApplierDependencies = Readonly<{
   spaceAlarm: SpaceAlarm;
   logins: Logins;
   availability: Pick<Availability, "membersChanged">;
-  /** Follows the addition and removal of the external store that arbitrates between two voters. */
+  /** Follows the addition and removal of the witness. */
   witness: Pick<ClaimKeeper, "membersChanged">;
   peers: Peers;
   changeMembers: ChangeMembers;

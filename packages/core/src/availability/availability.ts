@@ -31,7 +31,7 @@ type Dependencies = Readonly<{
   readIndexQueue: Pick<ReadIndexQueue, "stalled">;
   leadership: Pick<Leadership, "transfer">;
   voteDelay: Pick<VoteDelay, "remainingMs">;
-  /** The state of the witness, an external store that can make one of two voters a quorum by itself. */
+  /** The state of the witness. */
   witness: Pick<ClaimKeeper, "voters" | "policyFacts">;
   otherMembers: Pick<OtherMembers, "requestAll">;
   memberConditions: Pick<MemberConditions, "all" | "leaderHistory">;

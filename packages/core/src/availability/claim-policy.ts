@@ -9,10 +9,10 @@ import type { AvailabilityView } from "./view.js";
 const { leader: limits, link: linkLimits, service, time } = thresholds;
 
 /**
- * Decides when one of two voters should claim at its witness (an external store) to become a quorum by itself, and when
- * it should release that claim, so that a quorum needs both again. A claim gives up redundancy, so it is made only if
- * the peer blocks writes. Times are counted in ticks, and a period is about one election timeout. `claims.ts`
- * guarantees safety, whatever is decided here.
+ * Decides when one of two voters should claim at its witness to become a quorum by itself, and when it should release
+ * that claim, so that a quorum needs both again. A claim gives up redundancy, so it is made only if the peer blocks
+ * writes. Times are counted in ticks, and a period is about one election timeout. `claims.ts` guarantees safety,
+ * whatever is decided here.
  * @see contributing/decisions/0078-witness-claims.md
  */
 export class ClaimPolicy {

@@ -36,10 +36,7 @@ export type Facts = Readonly<
     /** The other members, and those of them with which a connection is open. */
     peers: readonly MemberId[];
     connected: readonly MemberId[];
-    /**
-     * Present if the cluster has a witness, an external store that arbitrates between two voters. `namesOnlySelf`: its
-     * last record lets only this member continue alone.
-     */
+    /** Present if the cluster has a witness. `namesOnlySelf`: its last record lets only this member continue alone. */
     witness?: Readonly<{ namesOnlySelf: boolean }> | undefined;
     /** How long `VoteDelay` still withholds this member's vote. */
     voteDelayMs: number;

@@ -24,7 +24,7 @@ export type MemberStatus = Readonly<{
   hasSpareCpu: boolean;
   /** It has no CPU limit. */
   isUnlimited: boolean;
-  /** It is a quorum without the other voter, by the decision of their witness (an external store). */
+  /** It is a quorum without the other voter, by the decision of their witness. */
   isAlone?: boolean;
   /** A write to its WAL is overdue, so it could neither vote for another leader nor store that leader's entries. */
   isLogOverdue?: boolean;

@@ -96,8 +96,8 @@ export class AvailabilityMachine {
   }
 
   /**
-   * What this member should do at its witness, as of the last tick. A claim in that external store lets one of two
-   * voters continue alone.
+   * What this member should do at its witness, as of the last tick. A claim there lets one of two voters continue
+   * alone.
    */
   get claimIntent(): ClaimIntent {
     return this.#claimIntent;

@@ -13,9 +13,7 @@ import type { LinkView } from "./link.js";
 export type AvailabilityView = Pick<Settings, "self" | "timing" | "isMasking"> &
   Readonly<{
     voters: Voters;
-    /**
-     * There is a witness (an external arbiter for two voters), and its last record lets the other voter continue alone.
-     */
+    /** There is a witness, and its last record lets the other voter continue alone. */
     mayPeerClaim: boolean;
     /** The network links to the other voters, each with its measured grade and the peer's last status report. */
     links: readonly LinkView[];

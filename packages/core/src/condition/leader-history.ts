@@ -39,8 +39,8 @@ export class LeaderHistory {
   }
 
   /**
-   * This member has become a quorum by itself, through a claim at the witness (the external arbiter between two
-   * voters). That is recorded even if it already led this term.
+   * This member has become a quorum by itself, through a claim at the witness. That is recorded even if it already led
+   * this term.
    */
   claimed(term: number): void {
     if (this.#last?.term === term) this.#record(this.#self, term, this.#last, "witness-claim");

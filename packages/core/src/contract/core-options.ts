@@ -290,10 +290,7 @@ export type CorePorts = Readonly<{
   passwords: PasswordHasher;
   logger: Logger;
   tracer?: Tracer | undefined;
-  /**
-   * Opens the external store that arbitrates between two voters. It never throws: a bad URL fails each call. Absent:
-   * this member cannot use a witness.
-   */
+  /** Opens the witness. It never throws: a bad URL fails each call. Absent: this member cannot use a witness. */
   openWitness?: ((url: string) => WitnessStore) | undefined;
   /** The tracer for the `core.*` spans that repeat those of the packages. Absent: they are left out. */
   verboseTracer?: Tracer | undefined;

@@ -8,7 +8,7 @@ import { reportedSoloVoter } from "./reported-witness.js";
 /** All that decides which members are a quorum. Get it from one of the three functions below. */
 export type Voters = Readonly<{
   ids: readonly MemberId[];
-  /** In a cluster of two voters with a witness (an external arbiter): the voter that is a quorum by itself. */
+  /** In a cluster of two voters with a witness: the voter that is a quorum by itself. */
   soloVoter?: MemberId | undefined;
 }>;
 

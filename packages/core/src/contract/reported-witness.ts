@@ -1,6 +1,4 @@
-// Derives the state of the witness from the status reports (`MemberCondition`) of all members. The witness is an
-// external store that decides which of two voters may continue alone. Its newest record names the members that have
-// all acknowledged writes, and a voter may claim the right to serve alone only if that record names it.
+// Derives the state of the witness from the status reports (`MemberCondition`) of all members.
 import type { MemberCondition, WitnessCondition, WitnessRecord } from "@quorate/proto/internal";
 
 type Members = readonly MemberCondition[];

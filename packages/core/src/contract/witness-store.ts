@@ -1,7 +1,6 @@
 /**
- * The object store of a witness, which decides which of two voters may continue alone. Objects are named `<32 hex
- * digits>/<name>`. A call may be slow or fail, with an error message that contains no credentials. An aborted call
- * rejects with the reason of its signal.
+ * The object store of a witness. Objects are named `<32 hex digits>/<name>`. A call may be slow or fail, with an error
+ * message that contains no credentials. An aborted call rejects with the reason of its signal.
  */
 export interface WitnessStore {
   /** Undefined if there is no such object. */

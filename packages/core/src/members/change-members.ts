@@ -105,7 +105,7 @@ export class ChangeMembers implements RequestOwner {
   /** Proposes a change that has been checked. @param onOutcome gets the outcome when the change is applied. */
   propose(serial: number, change: MemberChange, onOutcome: (outcome: Outcome) => void, trace?: SpanContext): void {
     const { membership } = this.#state;
-    // A witness, the external store that arbitrates between two voters, allows no third.
+    // A witness allows no third voter.
     if (membership.witness !== undefined && addsThirdVoter(membership, change))
       return onOutcome({
         kind: "refused",

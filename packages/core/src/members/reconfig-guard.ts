@@ -10,10 +10,7 @@ export type ClusterHealth = Readonly<{
   isConnected(id: MemberId): boolean;
   /** True for this member itself, and for those that it has been connected to for a while. */
   isHealthy(id: MemberId): boolean;
-  /**
-   * In a cluster of two voters: the one that serves without the other, by the decision of their witness (an external
-   * store).
-   */
+  /** In a cluster of two voters: the one that serves without the other, by the decision of their witness. */
   soloVoter?: MemberId | undefined;
 }>;
 

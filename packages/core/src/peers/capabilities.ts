@@ -23,10 +23,7 @@ const names = [
   "large-deletions",
   /** It accepts a database in format 2. */
   "data-format-2",
-  /**
-   * It applies the addition and removal of a witness (an external store that arbitrates between two voters), and can
-   * claim there the right to continue alone.
-   */
+  /** It applies the addition and removal of a witness, and can claim there the right to continue alone. */
   "witness",
   /** It reads an object at the witness when its peer asks for that. */
   "witness-read-back",

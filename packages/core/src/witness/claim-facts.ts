@@ -1,5 +1,5 @@
 // Collects from a running member the facts that the witness protocol in `claims.ts` needs. By that protocol, one of two
-// voters claims in an external store (the witness) the right to continue alone.
+// voters claims at the witness the right to continue alone.
 import type { LogIndex } from "@quorate/common";
 import { decodeConfChange, type MemoryLog, type RaftNode } from "@quorate/raft";
 import { addsThirdVoter, decodeMemberChanges, type MemberChange, type MemberState } from "@quorate/state-machine";

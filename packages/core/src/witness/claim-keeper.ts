@@ -1,6 +1,3 @@
-// A witness is an external store that arbitrates between two voters. It holds numbered records, which name the members
-// that have every committed entry. A claim is a record that names one member, which may then serve alone. A release
-// names both again.
 import type { MemberId, Term } from "@quorate/common";
 import type { Span } from "@quorate/common/internal";
 import type { MemberFiles } from "@quorate/datadir";

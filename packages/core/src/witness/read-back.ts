@@ -1,7 +1,5 @@
-// The witness is an external store in which one of two voters claims, by a numbered record, the right to continue
-// alone.
-// Checks that both voters see the same witness store: one stores an object, and asks its peer to read it back.
-// The request and its response are JSON.
+// Checks that both voters see the same witness store: one stores an object, and asks its peer to read it back. The
+// request and its response are JSON.
 import { messageOf } from "@quorate/common/internal";
 import type { WitnessLink } from "./witness-link.js";
 

@@ -7,9 +7,9 @@ const retryMs = 10_000;
 const attemptsMax = 360;
 
 /**
- * Writes the final record of a witness (the external store that arbitrates between two voters) that has been removed.
- * That record names no member. A member that has missed the removal, such as the peer in a forced removal, then cannot
- * claim the right to continue alone. A lost witness must be replaceable, so the removal does not depend on this write.
+ * Writes the final record of a witness that has been removed. That record names no member. A member that has missed the
+ * removal, such as the peer in a forced removal, then cannot claim the right to continue alone. A lost witness must be
+ * replaceable, so the removal does not depend on this write.
  */
 export class WitnessRetirement {
   /** The first attempt. Resolves to its error message, if it failed. */

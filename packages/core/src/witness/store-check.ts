@@ -1,5 +1,3 @@
-// The witness is an external store in which one of two voters claims, by a numbered record, the right to continue
-// alone.
 import type { MemberId } from "@quorate/common";
 import { messageOf } from "@quorate/common/internal";
 import type { CorePorts } from "../contract/core-options.js";

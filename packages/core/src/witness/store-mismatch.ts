@@ -2,9 +2,9 @@ import type { MemberId } from "@quorate/common";
 import type { WitnessClient } from "./witness-client.js";
 
 /**
- * Remembers that this member and its peer see different stores at the URL of their witness (the external arbiter
- * between two voters). That is written as a marker object into the store that this member sees, so it outlasts a
- * restart, and no longer applies once the member is directed to the other store.
+ * Remembers that this member and its peer see different stores at the URL of their witness. That is written as a marker
+ * object into the store that this member sees, so it outlasts a restart, and no longer applies once the member is
+ * directed to the other store.
  */
 export class StoreMismatch {
   readonly #client: WitnessClient;

@@ -1,4 +1,3 @@
-// The witness is an external store whose records decide which of two voters may continue alone.
 import type { Logger } from "@quorate/common";
 import { messageOf } from "@quorate/common/internal";
 import type { MemberFiles } from "@quorate/datadir";

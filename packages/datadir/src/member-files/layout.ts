@@ -44,10 +44,7 @@ export const stateFiles = {
   location: { base: "database", name: ".location", describes: "member" },
   /** The last segment of the continuous backup whose entries the member is known to have applied. */
   archived: { base: "database", name: ".archived", describes: "member" },
-  /**
-   * Identifies the witness, the object store that arbitrates between two voters, once the member has verified it with
-   * its peer.
-   */
+  /** Identifies the witness once the member has verified it with its peer. */
   witness: { base: "database", name: ".witness", describes: "member" },
   /** The schedule of scrubs, which are periodic checks for corruption, and the repair history. */
   integrity: { base: "database", name: ".integrity", describes: "disk" },

@@ -1,4 +1,4 @@
-/** How the backup and the witness (the bucket that decides which of two voters may continue alone) reach S3. */
+/** How the backup and the witness reach S3. */
 export type S3Settings = Readonly<{
   endpoint: string | undefined;
   region: string | undefined;

@@ -52,7 +52,7 @@ function describeMinority(members: Members): Finding {
 function recoveryAdvice(members: Members): string {
   const voters = members.filter(({ learner }) => !learner);
   const away = voters.filter((member) => isDown(member, members));
-  // With a witness, an external object store, one of two voters may serve alone after it has recorded a claim there.
+  // With a witness, one of two voters may serve alone after it has recorded a claim there.
   const required = reportedWitness(members)
     ? "both voting members, or a claim at the witness, are"
     : `a majority of the ${voters.length} voting members is`;

@@ -70,8 +70,8 @@ export function mergeLeaderChanges(members: Members): LeaderChange[] {
   );
   records.sort((a, b) => Number(b.change.term - a.change.term) || Number(a.change.timeUs - b.change.timeUs));
   return [...Map.groupBy(records, ({ change }) => change.term).values()].flatMap((all) => {
-    // With a witness (an external object store), one of two voters can claim the right to serve alone. A leader can
-    // make several such claims in one term, and only it knows of them.
+    // With a witness, one of two voters can claim the right to serve alone. A leader can make several such claims in
+    // one term, and only it knows of them.
     const claims = all.map(({ change }) => change).filter(({ reason }) => reason === "witness-claim");
     const group = all.filter(({ change }) => !claims.some(({ previousId }) => previousId === change.previousId));
     const base = (group.find(({ by, change }) => by === change.leaderId) ?? group[0])?.change;

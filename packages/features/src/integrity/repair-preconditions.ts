@@ -49,8 +49,8 @@ export async function isNeededByCluster(
   // A halted member has stopped applying entries. Once its log is full it stores none either, until it is repaired, so
   // staying cannot help the quorum.
   if (!voters.ids.includes(state.member) || progress.isHaltedAndFull) return false;
-  // The witness is an object store that records which of two voters have all acknowledged writes. If it names only this
-  // member, the peer may lack committed entries, and so could neither continue alone nor provide a recent enough copy.
+  // If the witness's last record names only this member, the peer may lack committed entries, and so could neither
+  // continue alone nor provide a recent enough copy.
   if (voters.ids.length > 1 && core.witness.policyFacts?.namesOnlySelf === true) return true;
   const present = await availableVoters(core);
   if (isQuorum(voters, [...present.keys()])) return false;

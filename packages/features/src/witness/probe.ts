@@ -1,5 +1,5 @@
-// Checks that an object store can be a witness, which decides which of two voters may continue alone. That needs an
-// atomic create-if-absent that both voters see. They race to create the same objects, and then compare what they read.
+// Checks that an object store can be a witness. That needs an atomic create-if-absent that both voters see. They race
+// to create the same objects, and then compare what they read.
 import { messageOf } from "@quorate/common/internal";
 import type { WitnessClient } from "@quorate/core/witness";
 

@@ -16,8 +16,7 @@ export type StatusCore = CoreView<
 
 /**
  * Reports whether the cluster would survive the next failure, for `witness status`, `diagnose` and the metrics. The
- * witness is an object store at which one of two voters can claim the right to serve alone. The cluster is redundant if
- * either voter could do so now.
+ * cluster is redundant if either voter could continue alone now.
  */
 export class WitnessStatus {
   readonly #core: StatusCore;

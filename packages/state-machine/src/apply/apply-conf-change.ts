@@ -51,8 +51,8 @@ export function applyConfChange(
 
 /** Applies a change that `findMemberChangeError` has accepted. */
 export function applyToMembership(membership: Membership, writer: MembershipWriter, change: MemberChange): void {
-  // A witness is an object store that decides which of two voters may continue alone. Only a race or version 0.5.0
-  // proposes a third voter beside one. That version applies the change, so this one must too.
+  // Only a race or version 0.5.0 proposes a third voter beside a witness. That version applies the change, so this one
+  // must too.
   if (membership.witness !== undefined && (addsThirdVoter(membership, change) || membership.voters().length > 2))
     membership.setWitness(writer, undefined);
   if (change.kind === "add") return membership.put(writer, change.record);

@@ -129,8 +129,7 @@ type ClusterSummaryProps = Readonly<{
 }>;
 
 /**
- * The state of the cluster in a sentence or two. It is the headline unless there is an alarm or a diagnosed problem. A witness
- * is an external tiebreaker that lets one of two voters continue alone.
+ * The state of the cluster in a sentence or two. It is the headline unless there is an alarm or a diagnosed problem.
  */
 function ClusterSummary({ members, hasProblem, risk }: ClusterSummaryProps) {
   // `spare` is the number of further failures that the cluster tolerates. It is negative if this browser reaches no

@@ -53,7 +53,7 @@ function explain(reason: string | undefined, name: string): string {
       return translate("The disk of {name} was slow", { name });
     case "cpu-starved":
       return translate("{name} was short of CPU time", { name });
-    // The witness is an external tiebreaker. One of two voters writes a claim there to become a quorum by itself.
+    // One of two voters writes a claim at the witness to become a quorum by itself.
     case "witness-claim":
       return translate("Claimed at the witness, to serve alone");
     case "transfer":

@@ -19,10 +19,7 @@ export async function defragment(connection: Connection, origin: string): Promis
   await connection.callAt(origin, "maintenance/defragment", {}, { timeoutMs: defragmentTimeoutMs, repeat: "once" });
 }
 
-/**
- * The confirmation dialog for an action on a member, which explains its consequences. A witness, which limits
- * promotions, is an external tiebreaker for a cluster of two voters.
- */
+/** The confirmation dialog for an action on a member, which explains its consequences. */
 export function MemberActionDialog(props: { action: MemberAction; health: MemberHealth; onClose: () => void }) {
   const { action, health, onClose } = props;
   // `health` describes this member, and `all` polls every member. Each `act` below runs on confirmation, and returns

@@ -9,10 +9,7 @@ export type Quorum = Readonly<{
   leader: string | undefined;
   /** Whether any member has reported its status. If none has, nothing is known about the leader. */
   hasStatus: boolean;
-  /**
-   * Whether the cluster has a witness: external storage that acts as a tiebreaker, so that one of two voters can
-   * continue alone.
-   */
+  /** Whether the cluster has a witness. */
   hasWitness: boolean;
   /** Further failures that the cluster tolerates; negative if this browser reaches no quorum. */
   spare: number;

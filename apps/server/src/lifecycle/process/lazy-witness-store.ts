@@ -2,8 +2,8 @@ import type { WitnessStore } from "@quorate/core/contract";
 import type { S3Settings } from "@quorate/features/backup";
 
 /**
- * Opens the witness, the object store that decides which of two voters may continue alone. Its code is loaded and its
- * URL checked at the first call, so a member without a witness pays nothing.
+ * Opens the witness. Its code is loaded and its URL checked at the first call, so a member without a witness pays
+ * nothing.
  */
 export function lazyWitnessStores({ witnessEndpoint, ...s3 }: S3Settings): (url: string) => WitnessStore {
   return (url) => lazyWitnessStore(url, { ...s3, endpoint: witnessEndpoint ?? s3.endpoint });

@@ -8,7 +8,7 @@ import { createClient } from "@quorate/client";
 import { type ClusterId, type LogIndex, type MemberId, RealClock, silentLogger, type Term } from "@quorate/common";
 import { memberPaths, writeLog } from "@quorate/datadir/internal";
 import type { Entry } from "@quorate/raft";
-import { openReplica } from "@quorate/state-machine/replay";
+import { openScratchDatabase } from "@quorate/state-machine/replay";
 import { MemberProcess } from "@quorate/tests-harness";
 import { ExpectedStore } from "./expected-store.ts";
 import { Workload, writesPerSecond } from "./workload.ts";
@@ -113,7 +113,7 @@ async function write(
     await appendSegment(isBusy ? Math.round(spacingSeconds * writesPerSecond) : 1);
     if (n % Math.ceil(count / bases) !== 0) continue;
     buildDatabase();
-    const replica = openReplica(database, settings);
+    const replica = openScratchDatabase(database, settings);
     const hash = await replica.hashKv(replica.revision);
     await replica.close();
     totals.bytes += (await writer.writeBase({ ...at, hash, chunks: createReadStream(database) })).bytes;

@@ -1,1 +1,1 @@
-export { openReplica } from "@quorate/state-machine/replay";
+export { openScratchDatabase } from "@quorate/state-machine/replay";

@@ -242,7 +242,7 @@ export class MemberCore implements CoreLink {
       case "read-txn":
       case "member-list":
       // An API thread requests the latest changes, to serve a read itself.
-      case "store-news":
+      case "replica-changes":
         return this.#requestParts.reads.handle(message);
       case "lease-renew":
       case "lease-time-to-live":

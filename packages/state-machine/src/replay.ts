@@ -42,7 +42,7 @@ export function authorOfEntry(data: Uint8Array): Readonly<{ user: string; isLeas
 }
 
 /** Opens a replica: a copy of a member's database, to which a restore applies log entries as the member did. */
-export const openReplica = (
+export const openScratchDatabase = (
   path: string,
   { minLeaseTtlSeconds, freeBytes = Number.POSITIVE_INFINITY }: Parameters<OpenReplica>[1],
 ): Replica & Readonly<{ store: Mvcc }> => {

@@ -1,7 +1,7 @@
 import { DatabaseSync } from "node:sqlite";
 import { DataGenerator } from "@quorate/tests-data";
 import { expect, it, vi } from "vitest";
-import { openReplica } from "../src/replay.js";
+import { openScratchDatabase } from "../src/replay.js";
 import { TestState } from "./support/test-state.js";
 
 const writes = 40;
@@ -21,7 +21,7 @@ async function replayCompaction(freeBytes: number) {
   const { mvcc } = source.state;
   await source.mustApply({ compaction: { revision: BigInt(mvcc.revision) } });
   await base.state.mvcc.close();
-  const replica = openReplica(base.path, { minLeaseTtlSeconds: 2, freeBytes });
+  const replica = openScratchDatabase(base.path, { minLeaseTtlSeconds: 2, freeBytes });
   for (const entry of source.log) replica.apply(entry, undefined);
   expect((await replica.hashKv(replica.revision))?.hash).toBe((await mvcc.hashKv(undefined)).hash);
   return { replica, path: base.path };

@@ -8,7 +8,7 @@ import type { MvccOptions, StoreCopy } from "@quorate/mvcc";
 import { AlarmRequest_AlarmAction as Action, AlarmType } from "@quorate/proto";
 import { assert, expect, it } from "vitest";
 import { encodeMigrationFinish, loadConfState, type MemberState, reloadState } from "../src/index.js";
-import { openReplica } from "../src/replay.js";
+import { openScratchDatabase } from "../src/replay.js";
 import { authSetup, clock, memberRecord, scratchPath, TestState } from "./support/test-state.js";
 
 const [first, learner, removed, successor] = [1n, 2n, 3n, 9n] as [MemberId, MemberId, MemberId, MemberId];
@@ -92,7 +92,7 @@ async function restore(snapshot: string, isBuilt = false): Promise<MemberState> 
 
 async function replay({ log }: TestState): Promise<string> {
   const path = await save(withMembers().state.mvcc.backup());
-  const replica = openReplica(path, { minLeaseTtlSeconds: 2 });
+  const replica = openScratchDatabase(path, { minLeaseTtlSeconds: 2 });
   for (const entry of log) {
     replica.apply(entry, undefined);
     await replica.settle();
@@ -186,7 +186,7 @@ it("the digests have the values that 0.4.0 computes", async () => {
     expect.soft(fingerprintOf(file)).toEqual({ digest: "d8660057898c84f28dc0fef814071c1e", revision: 2 });
     file.close();
   }
-  const replica = openReplica(source.path, { minLeaseTtlSeconds: 2 });
+  const replica = openScratchDatabase(source.path, { minLeaseTtlSeconds: 2 });
   expect.soft(replica.tablesDigest()).toBe("6f6340a8c760a7d8220f4b84e13c8f7afc6e5ed6d8650b1ce4e159447193b004");
   await replica.close();
   using database = new DatabaseSync(source.path);

@@ -4,7 +4,7 @@ import zlib from "node:zlib";
 import { type ObjectStore, readCatalog, StoreError, verifyTimeline } from "@quorate/backup";
 import type { OpenPorts } from "@quorate/server";
 import { ContinuousBackup } from "@quorate/server/internal";
-import { openReplica } from "@quorate/server/replay";
+import { openScratchDatabase } from "@quorate/server/replay";
 import { type MemberWorld, SimulatedRandom } from "@quorate/testkit";
 import { SimFailure } from "./sim-failure.js";
 
@@ -61,7 +61,11 @@ export class SimArchive {
     const archive = { store: this.#open(), key: this.#settings.key };
     const hashes = [];
     for (const timeline of await readCatalog(archive)) {
-      const { problems, latest } = await verifyTimeline(archive, { timeline, directory }, { openReplica });
+      const { problems, latest } = await verifyTimeline(
+        archive,
+        { timeline, directory },
+        { openReplica: openScratchDatabase },
+      );
       if (problems[0] !== undefined) throw new SimFailure("the backup restores", problems[0].error.message);
       hashes.push(latest?.hash);
     }

@@ -263,10 +263,10 @@ export class ApiLayer {
     switch (message.kind) {
       case "reply":
         return this.#receiveResponse(message.serial, message.parts);
-      // A "chunk" is one message of a server stream. A "piece" is a part of one large response.
+      // A "chunk" is one message of a server stream. A "response-part" is a part of one large response.
       case "chunk":
         return this.#receiveStreamChunk(message.serial, message.parts, message.last);
-      case "piece":
+      case "response-part":
         return this.#receiveLargeResponseChunk(message);
       case "fail":
         return this.#receiveError(message.serial, message.fault);
@@ -340,7 +340,7 @@ export class ApiLayer {
     else call.replyParts(parts);
   }
 
-  #receiveLargeResponseChunk(chunk: Extract<FromCore, { kind: "piece" }>): void {
+  #receiveLargeResponseChunk(chunk: Extract<FromCore, { kind: "response-part" }>): void {
     const { serial } = chunk;
     const call = this.#calls.get(serial) as ChunkedCall | undefined;
     if (call === undefined) return this.link.send({ kind: "cancel", serial });

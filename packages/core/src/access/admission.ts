@@ -96,7 +96,7 @@ export class Admission {
       case "lock-wait":
       case "lock-wait-end":
       // Another thread requests the latest changes of the store, to serve a read itself.
-      case "store-news":
+      case "replica-changes":
         return message;
       case "watch-open":
       case "watch-request":
@@ -131,7 +131,7 @@ export class Admission {
       case "range":
       case "range-stream":
       case "read-txn":
-      case "store-news":
+      case "replica-changes":
       case "lease-time-to-live":
       case "lease-list":
         if (!progress.halt.rejectsReads) return false;
@@ -156,7 +156,7 @@ export class Admission {
       case "read-txn":
         if (!message.serializable || message.caller.isMember) return false;
         break;
-      case "store-news":
+      case "replica-changes":
         if (!message.serializable) return false;
         break;
       case "rpc":

@@ -46,7 +46,7 @@ export type ToCore =
    * serve a read itself. It is rejected while authentication is enabled, because only the core knows the permissions.
    * The response consists of one byte with the length of the response header, that header, and the replica update.
    */
-  | { kind: "store-news"; serial: number; serializable: boolean; replicaState: MirrorState }
+  | { kind: "replica-changes"; serial: number; serializable: boolean; replicaState: MirrorState }
   /** Requests a token. The response is an `AuthenticateResponse`. */
   | { kind: "login"; serial: number; caller?: Caller; user: string; password: string; trace?: SpanContext | undefined }
   /** Flow control: the core may send the next message or chunk of a streamed response. */
@@ -170,7 +170,7 @@ export type FromCore =
    * The next chunk of one large response, of which `remainingBytes` follow. The first chunk is empty. The core waits for a
    * `pull` before it sends the next.
    */
-  | { kind: "piece"; serial: number; parts: readonly Uint8Array[]; remainingBytes: number }
+  | { kind: "response-part"; serial: number; parts: readonly Uint8Array[]; remainingBytes: number }
   /** Ends a request, or the watch stream with that number, with an error. */
   | { kind: "fail"; serial: number; fault: Fault }
   /** One encoded `WatchResponse` or, with `remainingBytes`, the next chunk of one. */

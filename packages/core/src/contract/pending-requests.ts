@@ -85,7 +85,7 @@ export class PendingRequests {
   /** Sends the next chunk of a single response that is too large to send at once. */
   respondChunk(serial: number, parts: readonly Uint8Array[], remainingBytes: number): void {
     if (remainingBytes === 0) this.#end(serial);
-    this.#emit({ kind: "piece", serial, parts, remainingBytes });
+    this.#emit({ kind: "response-part", serial, parts, remainingBytes });
   }
 
   fail(serial: number, fault: Fault): void {

@@ -8,7 +8,7 @@ type Dependencies = Readonly<{ raft: Pick<RaftNode, "term">; log: Pick<MemoryLog
  * Lets a leader decide whether a permission check that was made without a ReadIndex is still valid. The leader's log
  * has every committed change of permissions, unless it has been deposed, and then the new entry can never commit.
  * Entries are examined on demand, so other writes pay nothing for it.
- * @see contributing/decisions/0024-rights-are-asked-for-in-one-place.md
+ * @see contributing/decisions/0024-permission-checks.md
  */
 export class LeaderPermissions {
   readonly #dependencies: Dependencies;

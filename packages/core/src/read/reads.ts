@@ -30,10 +30,10 @@ import type { StageRecorder } from "../tracing/stages.js";
 import { RangeStream } from "./range-streams.js";
 
 /**
- * A read of keys or of the member list. With "store-news", a thread that serves client sockets (an API thread) requests
+ * A read of keys or of the member list. With "replica-changes", a thread that serves client sockets (an API thread) requests
  * the latest changes for its read replica, from which it serves reads itself.
  */
-type ReadRequest = Extract<ToCore, { kind: "range" | "range-stream" | "read-txn" | "member-list" | "store-news" }>;
+type ReadRequest = Extract<ToCore, { kind: "range" | "range-stream" | "read-txn" | "member-list" | "replica-changes" }>;
 
 type ReadDependencies = Readonly<{
   state: MemberState;
@@ -100,7 +100,7 @@ export class Reads {
    */
   serve(request: ReadRequest): void {
     const { flows, scheduler, requests } = this.#dependencies;
-    if (request.kind === "store-news" || request.caller.isMember) return this.#execute(request, flows.internal);
+    if (request.kind === "replica-changes" || request.caller.isMember) return this.#execute(request, flows.internal);
     const flow = flows.of(request.caller);
     // Only API threads reach this limit. The main thread stops reading from such a connection long before.
     if (scheduler.size >= waitingMax && scheduler.isFlooding(flow))
@@ -129,7 +129,7 @@ export class Reads {
         return this.#readTxn(request, flow);
       case "member-list":
         return this.#dependencies.requests.respond(request.serial, [this.#memberList()]);
-      case "store-news":
+      case "replica-changes":
         return this.#dependencies.requests.respond(request.serial, this.#encodeReplicaUpdate(request.replicaState));
     }
   };
@@ -178,7 +178,7 @@ export class Reads {
     if (this.#isStopped) return { code: "server/stopped" };
     if (progress.halt?.rejectsReads === true && request.kind !== "member-list") return progress.halt.fault;
     if (!access.isEnabled) return undefined;
-    return request.kind === "store-news" ? { code: "auth/permission-denied" } : access.findRejection(request);
+    return request.kind === "replica-changes" ? { code: "auth/permission-denied" } : access.findRejection(request);
   }
 
   #encodeReplicaUpdate(replicaState: MirrorState): Uint8Array[] {
@@ -359,6 +359,6 @@ class FutureRevisionRead extends ReadIndexRead {
 
 /** The highest revision that a serializable read specifies, or 0. */
 function revisionWantedBy(request: ReadRequest): number {
-  if (request.kind === "member-list" || request.kind === "store-news") return 0;
+  if (request.kind === "member-list" || request.kind === "replica-changes") return 0;
   return (request.kind === "read-txn" ? request.newestRevision : request.query.revision) ?? 0;
 }

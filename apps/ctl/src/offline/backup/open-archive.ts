@@ -122,7 +122,7 @@ export async function withArchive<T>(
  */
 export async function loadReplicaOpener(io: ProcessIo) {
   io.tuneForArchive?.("replaying");
-  return (await import("@quorate/state-machine/replay")).openReplica;
+  return (await import("@quorate/state-machine/replay")).openScratchDatabase;
 }
 
 export const timeText = ({ timeMs }: Pick<Mark, "timeMs">): string => new Date(timeMs).toISOString();

@@ -13,7 +13,7 @@ import {
   type Timeline,
 } from "@quorate/backup";
 import { allRanges, describeMark, intendedTimeline, parseTimelineName, timelineNameOf } from "@quorate/backup/internal";
-import { openReplica } from "@quorate/state-machine/replay";
+import { openScratchDatabase } from "@quorate/state-machine/replay";
 import { CommandFailure } from "../../command-failure.js";
 import {
   compactedChoiceFailure,
@@ -183,7 +183,10 @@ export class ArchiveHistory implements KeyHistory {
   }
 
   async #open(plan: Plan, onSegment?: ReplayPorts["onSegment"]): Promise<TemporaryHistory> {
-    const { path } = await this.#restore(plan, this.#workspace.newDirectory(), { openReplica, onSegment });
+    const { path } = await this.#restore(plan, this.#workspace.newDirectory(), {
+      openReplica: openScratchDatabase,
+      onSegment,
+    });
     return openTemporary(path, this.#workspace);
   }
 
@@ -213,7 +216,7 @@ export class ArchiveHistory implements KeyHistory {
   }
 
   /** Replays the log without keeping the database. @returns the revision that it has reached. */
-  async #replay(plan: Plan, ports: ReplayPorts = { openReplica }): Promise<bigint> {
+  async #replay(plan: Plan, ports: ReplayPorts = { openReplica: openScratchDatabase }): Promise<bigint> {
     const directory = this.#workspace.newDirectory();
     const { reached } = await this.#restore(plan, directory, ports);
     rmSync(directory, { recursive: true });

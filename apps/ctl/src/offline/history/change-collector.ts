@@ -1,7 +1,7 @@
 import type { ReplayPorts, Replica } from "@quorate/backup";
 import type { Segment } from "@quorate/backup/internal";
 import { ChangeNote } from "@quorate/proto/internal";
-import { authorOfEntry, openReplica } from "@quorate/state-machine/replay";
+import { authorOfEntry, openScratchDatabase } from "@quorate/state-machine/replay";
 import { RecentChanges } from "../../commands/history/log-rows.js";
 import { StoredHistory } from "./stored-history.js";
 import type { Workspace } from "./workspace.js";
@@ -35,7 +35,7 @@ export class ChangeCollector implements Pick<ReplayPorts, "openReplica" | "onSeg
   };
 
   readonly openReplica: ReplayPorts["openReplica"] = (path, settings): Replica => {
-    const replica = openReplica(path, settings);
+    const replica = openScratchDatabase(path, settings);
     const stored = new StoredHistory(replica.store, this.#workspace);
     this.baseRevision = stored.revision;
     let next = Math.max(replica.revision + 1, Number(this.#first));

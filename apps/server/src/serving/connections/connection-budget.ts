@@ -48,7 +48,7 @@ type Ports = Readonly<{
  * Established connections fill the thread's *share* of the memory budget, and a connection within the share is never
  * closed to admit another. When the share is full, new connections use a small *reserve*, in which they evict those of
  * the client that holds the most. So one client that leaks connections cannot lock out probes and operators.
- * @see contributing/decisions/0072-what-clients-hold.md
+ * @see contributing/decisions/0072-limits-on-client-resources.md
  */
 export class ConnectionBudget implements ConnectionGate {
   readonly refusal = "too many connections for the memory of this member: close unused ones, or raise --memory-limit";

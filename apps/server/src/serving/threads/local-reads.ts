@@ -164,8 +164,8 @@ export class LocalReads {
     const serial = ids.next();
     queue.inFlight = { serial, ranges: queue.waiting };
     queue.waiting = new Map();
-    // "store-news" asks for the changes that the replica lacks.
-    sendToCore({ kind: "store-news", serial, serializable: queue.isSerializable, replicaState });
+    // "replica-changes" asks for the changes that the replica lacks.
+    sendToCore({ kind: "replica-changes", serial, serializable: queue.isSerializable, replicaState });
   }
 
   #remove(serial: number): RangeRequest | undefined {

@@ -76,7 +76,7 @@ export class RequestPacker {
         packer.float64(request.stream);
         return packer.float64(request.bytes);
       // The request for a replica update. `replicaState` says how far the replica has got.
-      case "store-news":
+      case "replica-changes":
         packer.byte(Kind.replicaUpdate);
         packer.float64(request.serial);
         packer.byte(request.serializable ? 1 : 0);
@@ -214,7 +214,7 @@ function readReplicaUpdateRequest(unpacker: ByteUnpacker): ToCore {
   const serial = unpacker.float64();
   const serializable = unpacker.byte() === 1;
   const replicaState = { file: unpacker.float64(), flushedRowId: unpacker.float64(), lastRowId: unpacker.float64() };
-  return { kind: "store-news", serial, serializable, replicaState };
+  return { kind: "replica-changes", serial, serializable, replicaState };
 }
 
 /** The fields that the short form of a range carries. */

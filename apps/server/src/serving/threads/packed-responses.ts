@@ -60,7 +60,7 @@ export class ResponsePacker {
         packer.byte(message.last ? Kind.lastStreamChunk : Kind.streamChunk);
         packer.float64(message.serial);
         return packer.concatenated(message.parts);
-      case "piece":
+      case "response-part":
         packer.byte(Kind.largeResponseChunk);
         packer.float64(message.serial);
         packer.float64(message.remainingBytes);
@@ -125,7 +125,7 @@ function nextResponse(unpacker: ByteUnpacker): FromCore {
       return { kind: "watch", stream: unpacker.float64(), parts: [unpacker.bytes()] };
     case Kind.largeResponseChunk:
       return {
-        kind: "piece",
+        kind: "response-part",
         serial: unpacker.float64(),
         remainingBytes: unpacker.float64(),
         parts: [unpacker.bytes()],

@@ -3,7 +3,7 @@ import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { readCatalog, verifyTimeline } from "@quorate/backup";
-import { openReplica } from "@quorate/state-machine/replay";
+import { openScratchDatabase } from "@quorate/state-machine/replay";
 import { DataGenerator } from "@quorate/tests-data";
 import { isModelWrite, type ModelFault } from "@quorate/tests-harness";
 import { describe, expect, it, onTestFinished } from "vitest";
@@ -27,7 +27,7 @@ async function expectRecovery({ target, pass, condition }: Cluster, revision: nu
   const { problems, latest } = await verifyTimeline(
     archive,
     { timeline: timeline as never, directory },
-    { openReplica },
+    { openReplica: openScratchDatabase },
   );
   expect([problems, latest?.revision]).toEqual([[], revision]);
 }

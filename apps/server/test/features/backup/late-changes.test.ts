@@ -3,7 +3,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { planRestore, readCatalog, restorePoint } from "@quorate/backup";
 import type { MemberId } from "@quorate/common";
-import { openReplica } from "@quorate/state-machine/replay";
+import { openScratchDatabase } from "@quorate/state-machine/replay";
 import { expect, it } from "vitest";
 import { backedUpCluster } from "./backed-up-cluster.js";
 
@@ -28,6 +28,6 @@ it("refuses a time near changes that a member has seen late, also after entries 
   const archive = { store: target, key: undefined };
   const plan = await planRestore(archive, await readCatalog(archive), { kind: "timeMs", value });
   using scratch = mkdtempDisposableSync(join(tmpdir(), "quorate-late-"));
-  const restoring = restorePoint(archive, { plan, directory: scratch.path }, { openReplica });
+  const restoring = restorePoint(archive, { plan, directory: scratch.path }, { openReplica: openScratchDatabase });
   await expect(restoring).rejects.toThrow("are not known");
 });

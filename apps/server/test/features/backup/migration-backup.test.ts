@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { readCatalog, type Timeline, verifyTimeline } from "@quorate/backup";
 import type { LogIndex, Term } from "@quorate/common";
 import { EtcdDeviationLog } from "@quorate/state-machine";
-import { openReplica } from "@quorate/state-machine/replay";
+import { openScratchDatabase } from "@quorate/state-machine/replay";
 import { describe, expect, it, onTestFinished } from "vitest";
 import { guard, logIn } from "../../support/guarded.js";
 import { entryOf, first, migratingCluster, putWith, second, third } from "../../support/migrating-cluster.js";
@@ -55,7 +55,7 @@ async function migrating() {
       const archive = { store: target, key: undefined };
       const [timeline] = (await readCatalog(archive)) as [Timeline];
       const { hash } = await harness.cluster.finished(harness.member(first).state.mvcc.hashKv(undefined));
-      const verified = await verifyTimeline(archive, { timeline, directory }, { openReplica });
+      const verified = await verifyTimeline(archive, { timeline, directory }, { openReplica: openScratchDatabase });
       expect(verified).toMatchObject({ problems: [], latest: { revision: 3, hash } });
     },
   };
@@ -93,7 +93,7 @@ describe("a backup of entries that are applied as by an older etcd", () => {
 it("a restore applies a put that only etcd's decoder accepts", async () => {
   const directory = mkdtempSync(join(tmpdir(), "quorate-replica-"));
   onTestFinished(() => rmSync(directory, { recursive: true }));
-  const replica = openReplica(join(directory, "db"), { minLeaseTtlSeconds: 2 });
+  const replica = openScratchDatabase(join(directory, "db"), { minLeaseTtlSeconds: 2 });
   replica.apply({ kind: "normal", index: 1 as LogIndex, term: 1 as Term, data: putWith("k", "a306ac06") }, undefined);
   await replica.settle();
   expect(replica.revision).toBe(2);

@@ -78,8 +78,8 @@ class Rig {
 
   /** Answers a question for news. */
   tell(): void {
-    const at = this.asked.findIndex(({ kind }) => kind === "store-news");
-    const [request] = this.asked.splice(at, 1) as [Extract<ToCore, { kind: "store-news" }>];
+    const at = this.asked.findIndex(({ kind }) => kind === "replica-changes");
+    const [request] = this.asked.splice(at, 1) as [Extract<ToCore, { kind: "replica-changes" }>];
     const header = bytes("");
     const news = Buffer.concat([Uint8Array.of(header.length), header, ...this.mvcc.news(request.replicaState)]);
     expect(this.reads.receive({ kind: "reply", serial: request.serial, parts: [news] })).toBe(true);
@@ -90,7 +90,7 @@ class Rig {
     for (let round = 0; round < 100; round++) {
       const serials = Array.from({ length: 100 }, () => this.range(keyQuery("a")));
       this.turn();
-      if (this.asked.some(({ kind }) => kind === "store-news")) this.tell();
+      if (this.asked.some(({ kind }) => kind === "replica-changes")) this.tell();
       this.asked = [];
       if (serials.every((serial) => this.answers.has(serial))) return;
     }
@@ -130,9 +130,9 @@ describe("own reads", () => {
   it("answer what came in a turn with one question, and what came later with the next", () => {
     rig.warm();
     const first = manyReads();
-    expect(rig.turn()).toEqual(["store-news"]);
+    expect(rig.turn()).toEqual(["replica-changes"]);
     const later = manyReads();
-    expect(rig.turn()).toEqual(["store-news"]);
+    expect(rig.turn()).toEqual(["replica-changes"]);
     rig.put("a", "2");
     rig.tell();
     expect(first.map((serial) => rig.answers.get(serial))).toEqual(first.map(() => "1: 2"));
@@ -147,8 +147,8 @@ describe("own reads", () => {
     rig.warm();
     manyReads();
     const serial = rig.range(spanQuery("a"), { serializable: true });
-    expect(rig.turn()).toEqual(["store-news", "store-news"]);
-    rig.asked = rig.asked.filter((message) => message.kind === "store-news" && message.serializable);
+    expect(rig.turn()).toEqual(["replica-changes", "replica-changes"]);
+    rig.asked = rig.asked.filter((message) => message.kind === "replica-changes" && message.serializable);
     rig.tell();
     expect([rig.answers.get(serial), rig.answers.size]).toEqual(["1: 1", rig.reads.servedCount]);
   });
@@ -176,14 +176,14 @@ describe("own reads", () => {
     rig.warm();
     rig.needsCallers = true;
     manyReads();
-    expect(rig.turn()).not.toContain("store-news");
+    expect(rig.turn()).not.toContain("replica-changes");
   });
 
   it("hand all to the core when it refuses to tell news, as while rights come into force", () => {
     rig.warm();
     const serials = manyReads();
     rig.turn();
-    const [request] = rig.asked.splice(0) as [Extract<ToCore, { kind: "store-news" }>];
+    const [request] = rig.asked.splice(0) as [Extract<ToCore, { kind: "replica-changes" }>];
     rig.reads.receive({ kind: "fail", serial: request.serial, fault: { code: "auth/permission-denied" } });
     expect(rig.asked.map((message) => "serial" in message && message.serial)).toEqual(serials);
   });
@@ -217,7 +217,7 @@ describe("own reads", () => {
     expect(rig.asked.map((message) => "serial" in message && message.serial)).toEqual(serials);
     expect(rig.warnings.length).toBe(1);
     manyReads();
-    expect(rig.turn()).not.toContain("store-news");
+    expect(rig.turn()).not.toContain("replica-changes");
   });
 });
 

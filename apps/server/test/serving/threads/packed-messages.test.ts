@@ -58,7 +58,7 @@ const request: fc.Arbitrary<ToCore> = fc.oneof(
   }),
   fc.record({ kind: kind("lease-renew"), serial, caller, lease }),
   fc.record({
-    kind: kind("store-news"),
+    kind: kind("replica-changes"),
     serial,
     serializable: fc.boolean(),
     replicaState: fc.record({ file: fc.integer({ min: -1, max: 99 }), flushedRowId: serial, lastRowId: serial }),

@@ -10,7 +10,10 @@ const peerAt = (remotePort: number) => ({ remoteAddress: "10.0.0.7", remotePort 
 
 it.each([
   ["a reply", (serial: number) => ({ kind: "reply", serial, parts: [] })],
-  ["the first piece of a response", (serial: number) => ({ kind: "piece", serial, parts: [], remainingBytes: 9 })],
+  [
+    "the first piece of a response",
+    (serial: number) => ({ kind: "response-part", serial, parts: [], remainingBytes: 9 }),
+  ],
   ["a cancellation", (serial: number) => ({ kind: "cancel", serial })],
 ])("an API thread reads nothing from a flooding connection until %s ends its calls", (_, ending) => {
   const turns: (() => void)[] = [];

@@ -50,6 +50,8 @@ class WebSocketCall implements HttpCall {
    */
   readonly #held: { text: string; isPart: boolean }[] = [];
   #heldLength = 0;
+  /** The messages for which `#sent` is still to run. It does not run for a pong, so nothing may wait behind that alone. */
+  #unwritten = 0;
   #isFull = false;
   #isEnded = false;
 
@@ -97,7 +99,8 @@ class WebSocketCall implements HttpCall {
     this.#held.push({ text: isPart ? text : text.trimEnd(), isPart });
     this.#heldLength += text.length;
     const { bufferedAmount } = this.#socket;
-    if (bufferedAmount === 0 || bufferedAmount + this.#heldLength > highWaterBytes) this.#sendHeld();
+    const isBusy = bufferedAmount > 0 && this.#unwritten > 0;
+    if (!isBusy || bufferedAmount + this.#heldLength > highWaterBytes) this.#sendHeld();
     this.#isFull ||= this.#socket.bufferedAmount > highWaterBytes;
     return !this.#isFull;
   }
@@ -105,6 +108,7 @@ class WebSocketCall implements HttpCall {
   #sendHeld(): void {
     if (this.#held.length === 0) return;
     this.#heldLength = 0;
+    this.#unwritten += this.#held.length;
     for (const { text, isPart } of this.#held.splice(0)) this.#socket.send(text, { fin: !isPart }, () => this.#sent());
     this.#onWrite();
   }
@@ -113,6 +117,7 @@ class WebSocketCall implements HttpCall {
    * Called when a message has been written. Signals a drain once the backlog has fallen to half the high-water mark.
    */
   #sent(): void {
+    this.#unwritten--;
     this.#sendHeld();
     if (!this.#isFull || this.#socket.bufferedAmount > highWaterBytes / 2) return;
     this.#isFull = false;

@@ -266,6 +266,20 @@ describe("a WebSocket's call", () => {
     return { url, socket, messages, call: await promise };
   }
 
+  it("sends a message that follows a pong, which TLS has not written yet", async () => {
+    const socket = new WebSocket(`wss://127.0.0.1:${await start({ isTls: true })}/echo/stream`, {
+      rejectUnauthorized: false,
+    });
+    const [[response]] = await Promise.all([once(socket, "upgrade"), once(socket, "open")]);
+    // The server reads both frames at once.
+    response.socket.cork();
+    socket.ping();
+    socket.send("event");
+    response.socket.uncork();
+    expect(String((await once(socket, "message"))[0])).toBe("event");
+    socket.terminate();
+  });
+
   it("frames no message while the socket is full, and sends them in order afterwards", async () => {
     const { socket, messages, call } = await open();
     socket.pause();

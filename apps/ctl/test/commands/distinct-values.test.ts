@@ -84,6 +84,15 @@ async function expectDistinct(values: readonly Buffer[], show: (value: Buffer) =
   }
 }
 
+it.each(Object.entries(views))("%s tells apart texts that a terminal draws alike", async (_, show) => {
+  const invisible = ["a", "a\ufe0f", "a\u3164", "a\u2800"];
+  const equivalent = ["\u00e9", "e\u0301", "\u00c5", "\u212b", "\uac00", "\u1100\u1161"];
+  const values = [...invisible, ...equivalent].map((text) => Buffer.from(text));
+  await expectDistinct(values, async (value) => (await show(value)).normalize().replace(/\p{DI}|\u2800/gu, ""));
+  const ordinary = "Grüße, 가, 日本語, हिन्दी";
+  expect(await show(Buffer.from(ordinary))).toMatch(new RegExp(`^\\+?${ordinary}$`, "m"));
+});
+
 describe.each(Object.entries(readable))("different values of %s", (kind, values) => {
   it("differ in what can be read", async () => {
     const property = fc.asyncProperty(fc.array(values, { minLength: 100, maxLength: 100 }), async (family) => {

@@ -1,7 +1,7 @@
 import type { KeyValue } from "@quorate/proto";
 import type { ChangeNote } from "@quorate/proto/internal";
 import { printableText, truncated } from "../../output/printable-text.js";
-import { digestOf } from "./values/exact-text.js";
+import { byteStringOf, digestOf, exactText } from "./values/exact-text.js";
 import { objectSummary } from "./values/value-text.js";
 
 /** The number of bytes of each value that are kept for printing. */
@@ -49,10 +49,12 @@ export function valuePreview({ size, start, summary, sha256 }: Row): string {
   const printable = printableText(start.subarray(0, 4 * shownCharacters));
   const text = truncated(summary ?? printable, shownCharacters);
   // A backslash of the value could be taken for an escape.
-  const isClear = !start.includes(0x5c) && !/^ | $|^#[0-9a-f]+ /.test(text);
+  const isClear = !start.includes(0x5c) && !/^ |^#[0-9a-f]+ /.test(text) && isExact(text.replaceAll("\\", "/"));
   const isWhole = size <= 4 * shownCharacters && text === printable && isClear;
   return isWhole ? text : `#${sha256?.slice(0, shownHashDigits)} ${text}`;
 }
+
+const isExact = (text: string): boolean => exactText(byteStringOf(Buffer.from(text))) === text;
 
 /** A ring buffer that keeps the newest `max` changes. They are added oldest first. */
 export class RecentChanges {

@@ -66,6 +66,13 @@ describe("the command of lock", () => {
       assert.equal(await run(["sh", "-c", 'echo input | "$@"', "sh", ...lock("etcdctl"), file("plain")]), "ran\n");
     });
 
+    test(`has standard streams that wait for a full or empty pipe, from the ${kind}`, { timeout }, async () => {
+      const modes =
+        'use Fcntl; print map { fcntl($_, F_GETFL, 0) & O_NONBLOCK ? "fails " : "waits " } STDIN, STDOUT, STDERR';
+      const printed = await run(["sh", "-c", ': | "$@" 2>&1 | cat', "sh", ...lock(), "perl", "-e", modes]);
+      assert.equal(printed, "waits waits waits ");
+    });
+
     test(`gets each signal once, from the ${kind}`, { timeout }, async () => {
       await using holder = new Background(["setsid", ...lock(), "perl", "-e", counter]);
       await holder.printed("ready");

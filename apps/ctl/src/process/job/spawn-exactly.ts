@@ -1,3 +1,4 @@
+import { constants as files } from "node:fs";
 import { constants } from "node:os";
 import { getSystemErrorName } from "node:util";
 import { argumentBytes } from "../../cli/argument-bytes.js";
@@ -5,6 +6,8 @@ import { type CLibrary, signalBit, signalSet } from "./c-library.js";
 import type { Inheritance } from "./inheritance.js";
 
 const F_SETFD = 2;
+const F_GETFL = 3;
+const F_SETFL = 4;
 const RLIMIT_NOFILE = 7;
 const SIG_IGN = 1;
 /** `POSIX_SPAWN_SETSIGDEF | POSIX_SPAWN_SETSIGMASK`. */
@@ -21,6 +24,8 @@ const attributesBytes = 1024;
 export function spawnExactly(argv: readonly string[], inheritance: Inheritance, c: CLibrary): number {
   const { descriptors, environment, filesMax, ignoredSignals } = inheritance;
   for (const descriptor of [0, 1, 2, ...descriptors]) c.fcntl(descriptor, F_SETFD, 0);
+  // Node has made a pipe on standard error non-blocking, so the command's writes would fail whenever it is full.
+  for (const stream of [0, 1, 2]) c.fcntl(stream, F_SETFL, c.fcntl(stream, F_GETFL, 0) & ~files.O_NONBLOCK);
   for (const signal of ignoredSignals) c.signal(signal, SIG_IGN);
   const attributes = Buffer.alloc(attributesBytes);
   c.posix_spawnattr_init(attributes);

@@ -269,9 +269,6 @@ importers:
       '@quorate/transport':
         specifier: workspace:*
         version: link:../packages/transport
-      '@quorate/wal':
-        specifier: workspace:*
-        version: link:../packages/wal
       '@types/ws':
         specifier: 8.18.2
         version: 8.18.2

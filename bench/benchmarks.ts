@@ -31,38 +31,19 @@ const rows: readonly (readonly [name: string, file: string, measures: string, sh
   ["gray-failures", "gray-failures/main.ts", "downtime while one member or link is faulty", "--scenarios quiet --warm-up 2s --fault 6s", network],
   ["diagnosis", "diagnosis/main.ts", "how often findings and traces name the causes of random faults", "--seeds 3 --fault 3", [...network, "openssl", "cgroups"]],
   ["failover", "recovery/failover.ts", "time without writes after the leader is killed", "--rounds 1 --members 3"],
-  ["catch-up", "recovery/catch-up.mjs", "an empty member catching up", "--gigabytes 0.02 --seconds 0.5"],
-  ["repair", "recovery/repair.ts", "a scrub and a repair", "--megabytes 10"],
-  ["snapshot", "recovery/snapshot.mjs", "saving, hashing and restoring a store", "--gigabytes 0.02 --seconds 0.5"],
-  ["restore", "recovery/restore.ts", "a base backup and its restore", "--sizes 10"],
   ["archive", "archive/main.ts", "restore, verification and retention of three days of backups", "--hours 0.05 --extents whole --limit 0 --seconds 3"],
-  ["migration", "migration/main.ts", "a rolling swap of etcd members", "--peer ETCD --size 10MB", ["etcd"]],
 
-  ["scale", "scale/main.mjs", "many watchers, leases, connections and keys", "--kinds leases --most 10000 --seconds 0.2"],
-  ["memory", "scale/memory.ts", "peak memory under a container's limit", "--keys 10000 --limits 0 --seconds 0.2"],
-  ["aging", "aging/main.ts", "whether a store levels off over many compactions", "--compactions 10 --samples 2 --objects 200 --changes 10"],
   ["connections", "connections/main.ts", "TLS connections under memory and CPU limits", "--most 50 --rounds 1", ["go", "openssl", "cgroups"]],
   ["connection-churn", "connections/churn.ts", "whether memory levels off over short connections", "--connections 100 --warm-up-minutes 0", ["go", "openssl"]],
   ["leaks", "leaks/main.ts", "what repeated operations leave behind, projected to a year", "--quick --only planted", ["openssl"]],
 
   ["release", "builds/release.ts", "CPU time per request against another build", "--peer BUILD --rows put-8 --copies 1"],
   ["footprint", "builds/footprint.ts", "CPU time, memory, disk use and start time against another build", "--peer BUILD --seconds 1"],
-  ["start", "builds/start.ts", "the CPU time of a start against another build", "--peer BUILD --rounds 1"],
-  ["builds", "builds/main.ts", "several builds through the Go client", "--loads single --turns 1 BUILD BUILD", ["go"]],
   ["soak", "soak/main.ts", "upgrades, rollbacks and faults under a control plane", "--previous BUILD --minutes 3 --nodes 2", [...plane, "ip", "namespaces", "cgroups"]],
 
-  ["auth", "features/auth.mjs", "the cost of authentication", "--rounds 1 --seconds 0.2"],
-  ["backup-load", "features/backup-load.ts", "the cost of continuous backup", "--rounds 1 --seconds 0.2"],
   ["witness", "features/witness.ts", "the cost of a witness while both members are well", "--rounds 1 --seconds 0.1 --idle-seconds 1 --no-goals", ["weed"]],
-  ["tracing", "features/tracing.mjs", "the cost of tracing for unsampled requests", "--baseline BUILD --rounds 1 --n 200"],
-  ["gateway", "features/gateway.mjs", "the cost of the JSON gateway", "--rounds 1 --puts 500"],
   ["front-threads", "features/front-threads.mjs", "the main thread's work with and without front threads", "--rounds 1 --seconds 0.1"],
   ["client-library", "features/client-library.ts", "`@quorate/client` beside the npm package `etcd3`", "--keys 1000 --rounds 1 --seconds 0.05 --no-goals"],
-  ["embed", "features/embed.ts", "the start of an embedded member and cluster", "1"],
-
-  ["micro", "micro/main.mjs", "components in isolation", "--only codecs"],
-  ["caches", "micro/caches.ts", "the gain of each cache of the store", "--rounds 1 --share 0.02"],
-  ["compaction", "micro/compaction.ts", "a routine compaction in stores of different sizes", "--megabytes 1,10 --updates 200 --cycles 1"],
   ["profile", "cpu-profile/main.mjs", "CPU and allocation profiles of the main thread", "--ops put --seconds 0.5"],
 ];
 

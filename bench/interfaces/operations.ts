@@ -2,7 +2,7 @@
 import { cpSync, mkdtempSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { findFreePort, metricTotal, ProgramProcess, until } from "@quorate/tests-harness";
-import { type Member, post, stepMsMax } from "../migration/etcd-members.ts";
+import { type Member, post, stepMsMax } from "./member.ts";
 import { type Side, secondsOf } from "./side.ts";
 
 const migrating = { ETCD_MIGRATE_FROM_ETCD: "true" };

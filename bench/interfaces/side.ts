@@ -7,7 +7,7 @@ import { dirname, join } from "node:path";
 import { text } from "node:stream/consumers";
 import { promisify } from "node:util";
 import { findFreePort, ProgramProcess } from "@quorate/tests-harness";
-import type { Member } from "../migration/etcd-members.ts";
+import type { Member } from "./member.ts";
 import { Server } from "../server.mjs";
 
 export type Settings = Readonly<{ keys: number; largeKeys: number; valueBytes: number; seconds: number }>;

@@ -39,9 +39,9 @@ export const edits: readonly Edit[] = [
   [/(?<=this\.#byIndex\.size > )entriesMax[^)]*/, "2"],
   [/(?<=this\.#changes\.push\(change\) > )entriesMax[^;]*/, "2) this.#changes.shift()"],
   // When and by whom revisions were made, in memory and in a file.
-  constant("runsMax", "131072", 8),
+  constant("recentRunsMax", "131072", 8),
   constant("authorsMax", "4096", 8),
-  [/(const proposalsMax\S*) = 16384;(?=\s+const runsMax)/, "$1 = 16;"],
+  [/(const proposalsMax\S*) = 16384;(?=\s+const recentRunsMax)/, "$1 = 16;"],
   constant("bytesMax", "4194304", 256),
   // The backup's times of revisions, and its pause between two runs of the retention.
   constant("pointsMax", "16384", 16),

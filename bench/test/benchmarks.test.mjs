@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { spawnSync } from "node:child_process";
-import { existsSync, globSync, readFileSync } from "node:fs";
+import { globSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { describe, it } from "node:test";
 import { suites } from "../../scripts/suites/table.ts";
@@ -31,21 +31,6 @@ describe("the table of benchmarks", () => {
     const missing = benchmarks.flatMap(({ needs }) => needs).filter((need) => !installed.includes(need));
     assert.deepEqual(missing, []);
   });
-
-  it("keeps the links that documented commands use", () => {
-    const modules = "auth catch-up front-threads gateway load main micro profile report scale snapshot tracing";
-    const typed = "backup-load builds caches embed failover footprint memory migration release repair restore";
-    const files = [...modules.split(" ").map((name) => `${name}.mjs`), ...typed.split(" ").map((name) => `${name}.ts`)];
-    const missing = files.filter((file) => !existsSync(join(home, file)));
-    assert.deepEqual(missing, []);
-  });
-
-  it("makes the report also through its link", () => {
-    // Without permission to write, a program that does its work fails, and one that does nothing succeeds.
-    const words = ["--permission", "--allow-fs-read=*", join(home, "report.mjs")];
-    const { stderr } = spawnSync(process.execPath, words, { encoding: "utf8" });
-    assert.match(stderr, /FileSystemWrite.*docs\/performance\.md/s);
-  });
 });
 
 describe("pnpm bench", () => {
@@ -56,7 +41,7 @@ describe("pnpm bench", () => {
   });
 
   it("prints a benchmark's arguments without running it", () => {
-    assert.match(bench("restore", "--help").stdout, /pnpm bench restore \[--sizes/);
+    assert.match(bench("profile", "--help").stdout, /pnpm bench profile \[--seconds/);
   });
 
   it("runs the requests without a name", () => {
@@ -64,8 +49,8 @@ describe("pnpm bench", () => {
   });
 
   it("lets an argument override the short run's, and passes on the exit status", () => {
-    const { status, stderr } = bench("micro", "--only", "nothing", "--short");
+    const { status, stderr } = bench("connections", "--most", "0", "--short");
     assert.equal(status, 2);
-    assert.match(stderr, /there is no nothing/);
+    assert.match(stderr, /whole numbers above 0/);
   });
 });

@@ -1,1 +1,0 @@
-features/auth.mjs

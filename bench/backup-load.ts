@@ -1,1 +1,0 @@
-features/backup-load.ts

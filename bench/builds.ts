@@ -1,1 +1,0 @@
-builds/main.ts

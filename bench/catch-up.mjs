@@ -1,1 +1,0 @@
-recovery/catch-up.mjs

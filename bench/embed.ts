@@ -1,1 +1,0 @@
-features/embed.ts

@@ -1,1 +1,0 @@
-features/front-threads.mjs

@@ -1,1 +1,0 @@
-load/main.mjs

@@ -1,1 +1,0 @@
-scale/memory.ts

@@ -1,1 +1,0 @@
-micro/main.mjs

@@ -1,1 +1,0 @@
-migration/main.ts

@@ -1,1 +1,0 @@
-cpu-profile/main.mjs

@@ -1,1 +1,0 @@
-builds/release.ts

@@ -1,1 +1,0 @@
-recovery/repair.ts

@@ -1,1 +1,0 @@
-report/main.mjs

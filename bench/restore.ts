@@ -1,1 +1,0 @@
-recovery/restore.ts

@@ -1,1 +1,0 @@
-scale/main.mjs

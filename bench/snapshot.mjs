@@ -1,1 +1,0 @@
-recovery/snapshot.mjs

@@ -14,14 +14,16 @@ const graph = readTasks(project);
 const plan = (...paths) => planFor(paths, graph);
 const namesOf = (suites) => suites.map(({ name }) => name);
 
-/** The files that a task's Vitest configuration selects, as paths from the root. */
+/** The files that a task's command and Vitest configuration select, as paths from the root. */
 async function filesOf(name, heavy) {
-  const { directory, task } = graph.find(({ taskId }) => taskId === `@quorate/${name.replace(":", "#")}`);
+  const { directory, task, command } = graph.find(({ taskId }) => taskId === `@quorate/${name.replace(":", "#")}`);
   Object.assign(process.env, { QUORATE_TESTS: "quick", QUORATE_HEAVY: heavy, npm_lifecycle_event: task });
   process.chdir(join(project, directory));
   const { test } = (await import(`${pathToFileURL("vitest.config.ts")}?${task}-${heavy}`)).default;
+  const folders = command.split(" ").filter((word) => word.startsWith("test/"));
   return (test.projects?.map((one) => one.test) ?? [test])
     .flatMap(({ include = "test/**/*.test.{ts,tsx,mjs}", exclude }) => globSync(include, { exclude }))
+    .filter((file) => folders.length === 0 || folders.some((folder) => file.startsWith(folder)))
     .map((file) => join(directory, file));
 }
 

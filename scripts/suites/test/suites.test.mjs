@@ -55,7 +55,7 @@ it("a file selects the suites that read it from elsewhere", () => {
     "apps/ctl/scripts/bundle.mjs": "ctl:test",
     "apps/ctl/src/commands/member/add.ts": "command-line",
     "apps/ctl/src/commands/migration/peer-findings.ts": "peer-paths",
-    "apps/ctl/src/commands/backup.ts": "backup-status",
+    "apps/ctl/src/commands/backup.ts": "backup-history",
     "apps/ctl/src/commands/repairing-endpoints.ts": "repair-advice",
     "apps/ctl/src/offline/defrag.ts": "offline-defrag",
     "apps/ctl/src/process/available-memory.ts": "smallest-limit",

@@ -50,10 +50,10 @@ export function timeToShowCutsMs(view: AvailabilityView, to: MemberId | undefine
 
 /**
  * Renewals also pass some links that are graded as cut: one that drops large packets, a lossy one between its silences,
- * and one whose delay has just risen.
+ * and one whose delay has just risen. Reports also arrive from a member that hears nothing, but its state becomes `cut`.
  */
 function isInContact({ grade, state, isBypassed, isReceiving, isRefusing }: LinkView): boolean {
-  return !isRefusing && (isConnected(grade) || isBypassed || state === "lossy" || (isReceiving && state !== "cut"));
+  return !isRefusing && (isConnected(grade) || state === "lossy" || ((isBypassed || isReceiving) && state !== "cut"));
 }
 
 function reportsConnection({ status }: LinkView, to: MemberId): boolean {

@@ -28,6 +28,12 @@ it.each(Object.entries(leaderFaults))("a leader that %s stays only for a member 
   expect(leadersAfter([...faults, "link 2 3,4,5 cut"])).toEqual([]);
 });
 
+it.each(Object.entries(leaderFaults))("a leader that %s does not stay for a member that only sends", (_, faults) => {
+  // A starved leader takes about 20 s to find that the link is cut.
+  const forMs = faults === leaderFaults["is starved"] ? 30_000 : 5000;
+  expect(leadersAfter([...faults, "link * 2 one-way cut"], { forMs })).toHaveLength(1);
+});
+
 it("waits for the links of a throttled member, which are graded as cut later", () => {
   const before = ["cpu 2 often-throttled"];
   expect(leadersAfter(["link 1 4,5 cut", "link 2 3,4,5 cut"], { before })).toEqual([]);

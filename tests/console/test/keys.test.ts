@@ -235,6 +235,17 @@ describe.skipIf(chromiumPath === undefined)("keys, leases and storage in the con
     expect(kvs[0]?.value).toBe(base64(noise(700_000)));
   });
 
+  it("shows a change of JSON that is only in white space, and formats both versions for any other", async () => {
+    for (const value of ['{"a":1,"b":2}', '{"a":1,  "b":2}']) await cluster.put("spaced", value);
+    const page = await openKey("spaced");
+    const changes = () => page.locator(".diff :is(del, ins)").allTextContents();
+    await press(page, "History");
+    await expect.poll(changes).toEqual(["  "]);
+    await cluster.put("spaced", '{"a":1,"b":3}');
+    await press(page, /version 3/);
+    await expect.poll(changes).toEqual(['  "b": 2\n', '  "b": 3\n']);
+  });
+
   it("shows an object of Kubernetes, and its compressed earlier version", async () => {
     const field = (number: number, text: string) => String.fromCharCode((number << 3) | 2, text.length) + text;
     const pod = (name: string) =>

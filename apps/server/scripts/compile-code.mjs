@@ -3,7 +3,6 @@
 import { mkdirSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { setFlagsFromString } from "node:v8";
 import { Script } from "node:vm";
-import { crc32c } from "@node-rs/crc32";
 import { codeFolder, packCode, scriptText } from "../dist/lifecycle/process/code-cache-file.js";
 
 // The heap has its size by now, and the code is labelled with the flags.
@@ -20,5 +19,5 @@ for (const file of readdirSync(directory).sort()) {
   if (!file.endsWith(".js") || starters.includes(file)) continue;
   const source = readFileSync(`${directory}/${file}`);
   const code = new Script(scriptText(source), { filename: file }).createCachedData();
-  writeFileSync(`${target}/${file}.code`, packCode(code, source, crc32c));
+  writeFileSync(`${target}/${file}.code`, packCode(code, source));
 }

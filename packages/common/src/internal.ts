@@ -33,7 +33,6 @@ export {
   quoteGoText,
 } from "./go-text.js";
 export { grpcCodes } from "./grpc-codes.js";
-export { tableCrc32c } from "./crc32c-table.js";
 export { formatId } from "./format-id.js";
 export { interruptible } from "./interruptible.js";
 export { decodeJson, encodeJson, hasSharedObject } from "./json.js";

@@ -1,4 +1,4 @@
-import { crc32c } from "@node-rs/crc32";
+import { crc32c } from "@quorate/common/internal/crc32c";
 import { type EtcdDatabase, readMeta } from "./etcd-database.js";
 import { LiveKeys } from "./live-keys.js";
 import { contentOf, packed, RecordCursor } from "./packed-records.js";

@@ -1,7 +1,7 @@
 import { existsSync, mkdirSync, readdirSync, rmSync, truncateSync, utimesSync, writeFileSync } from "node:fs";
 import type { LogIndex, Term } from "@quorate/common";
+import { crc32c } from "@quorate/common/internal/crc32c";
 import { RaftpbSnapshot, SnappbSnapshot } from "@quorate/proto";
-import { crc32c } from "@node-rs/crc32";
 import { decodeConfChange, decodeEntry } from "@quorate/raft";
 import { readLog, RealDisk } from "@quorate/wal/internal";
 import { afterEach, describe, expect, it } from "vitest";

@@ -1,4 +1,4 @@
-import { crc32c } from "@node-rs/crc32";
+import { crc32c } from "@quorate/common/internal/crc32c";
 import * as fc from "fast-check";
 import { writeFileSync } from "node:fs";
 import { afterEach, describe, expect, it } from "vitest";

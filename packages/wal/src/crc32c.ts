@@ -1,5 +1,4 @@
-import { crc32c as nativeCrc32c } from "@node-rs/crc32";
-import { tableCrc32c } from "@quorate/common/internal";
+import { crc32c as nativeCrc32c, tableCrc32c } from "@quorate/common/internal/crc32c";
 
 /** Below this many bytes the call into native code costs more than it saves (measured: equal at about 200 bytes). */
 const nativeBytesMin = 192;
@@ -10,11 +9,6 @@ const nativeBytesMin = 192;
  * @returns an unsigned 32-bit number.
  */
 export function crc32c(bytes: Uint8Array, start: number, end: number, initial: number): number {
-  if (end - start >= nativeBytesMin) return nativeCrc32c(viewOf(bytes, start, end), initial);
+  if (end - start >= nativeBytesMin) return nativeCrc32c(bytes.subarray(start, end), initial);
   return tableCrc32c(bytes, start, end, initial);
-}
-
-/** A Buffer, because the native code takes no plain array; it shares the memory. */
-function viewOf(bytes: Uint8Array, start: number, end: number): Buffer {
-  return Buffer.from(bytes.buffer as ArrayBuffer, bytes.byteOffset + start, end - start);
 }

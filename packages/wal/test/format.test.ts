@@ -1,6 +1,5 @@
-import { crc32c as nativeCrc32c } from "@node-rs/crc32";
 import type { LogIndex } from "@quorate/common";
-import { tableCrc32c } from "@quorate/common/internal";
+import { crc32c as nativeCrc32c, tableCrc32c } from "@quorate/common/internal/crc32c";
 import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { crc32c } from "../src/crc32c.js";

@@ -15,7 +15,6 @@ const packageDirectory = (name: string): string => realpathSync(join(root, "node
 /** The addons for a processor and glibc, each with the package whose licence covers it. */
 export function addonsFor(arch: string): Readonly<Record<AddonName, Readonly<{ directory: string; file: string }>>> {
   return {
-    crc32: addon("@node-rs/crc32", `../crc32-linux-${arch}-gnu/crc32.linux-${arch}-gnu.node`),
     bcrypt: addon("@node-rs/bcrypt", `../bcrypt-linux-${arch}-gnu/bcrypt.linux-${arch}-gnu.node`),
     sqlite: addon("better-sqlite3", `prebuilds/linux-${arch}.node`),
     koffi: addon("koffi", `../@koromix/koffi-linux-${arch}/linux_${arch}/koffi.node`),

@@ -21,7 +21,7 @@ test("the build writes a checksum and the licences", { timeout }, async () => {
   assert.equal(await run(["sha256sum", "--check", "quorate.sha256"], { cwd: dirname(executable) }), "quorate: OK\n");
   const licences = readFileSync(join(dirname(executable), "LICENSES.txt"), "utf8");
   assert.match(licences, /^Quorate: Apache-2.0\n[\s\S]*Node.js is licensed for use as follows/);
-  for (const name of ["better-sqlite3", "koffi", "@node-rs/bcrypt", "@node-rs/crc32", "pino", "diff", "preact"]) {
+  for (const name of ["better-sqlite3", "koffi", "@node-rs/bcrypt", "pino", "diff", "preact"]) {
     assert.match(licences, new RegExp(`^(## )?${name} (- )?\\d`, "m"));
   }
 });
@@ -33,7 +33,7 @@ test("the SBOM names the executable, Node, SQLite and the bundled packages", () 
   for (const start of [
     `generic/node@${process.versions.node}`,
     "generic/sqlite@3.",
-    "npm/%40node-rs/crc32@",
+    "npm/%40node-rs/bcrypt@",
     "npm/pino@",
     "npm/preact@",
   ]) {
@@ -112,7 +112,7 @@ test("a member uses all of its parts after its file was replaced", { timeout }, 
   const title = readFileSync(`/proc/${member.pid}/cmdline`, "utf8").replaceAll("\0", " ").trim();
   assert.equal(title, words.join(" ").replace("secret", "***"));
   const libraries = readFileSync(`/proc/${member.pid}/maps`, "utf8").match(/\/\.quorate-\S+ \(deleted\)/g);
-  assert.equal(new Set(libraries).size, 4, "each addon is loaded once, for all threads");
+  assert.equal(new Set(libraries).size, 3, "each addon is loaded once, for all threads");
   assert.equal(await member.stop(), "SIGTERM");
   await exported;
   assert.deepEqual(

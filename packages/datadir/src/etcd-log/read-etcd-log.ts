@@ -1,6 +1,6 @@
 import { readdirSync } from "node:fs";
-import { crc32c } from "@node-rs/crc32";
 import type { ClusterId, LogIndex, MemberId, Term } from "@quorate/common";
+import { crc32c } from "@quorate/common/internal/crc32c";
 import {
   InternalRaftRequest,
   Metadata,

@@ -1,6 +1,6 @@
 import { readFileSync } from "node:fs";
 import { parseJsonText, withCode } from "@quorate/common/internal";
-import { crc32c } from "@node-rs/crc32";
+import { crc32c } from "@quorate/common/internal/crc32c";
 import type { EntryId } from "@quorate/mvcc";
 import { RaftpbSnapshot, SnappbSnapshot } from "@quorate/proto";
 import { DatadirError } from "../datadir-error.js";

@@ -1,5 +1,5 @@
 import { closeSync, fsyncSync, mkdirSync, openSync, writeSync } from "node:fs";
-import { crc32c } from "@node-rs/crc32";
+import { crc32c } from "@quorate/common/internal/crc32c";
 import { Metadata, RaftpbEntry, RaftpbHardState, WalpbRecord, WalpbSnapshot } from "@quorate/proto";
 import { asDatadirError } from "../datadir-error.js";
 import type { MemberLog } from "../member-log.js";

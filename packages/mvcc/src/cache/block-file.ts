@@ -1,6 +1,6 @@
-import { crc32c } from "@node-rs/crc32";
 import type { Clock, Timer } from "@quorate/common";
 import { ByteSlab } from "@quorate/common/internal";
+import { crc32c } from "@quorate/common/internal/crc32c";
 import { Block } from "../record/block.js";
 import { KeyIndex } from "./key-index.js";
 import { keyLatin1Of } from "../record/record.js";

@@ -1,4 +1,4 @@
-import { crc32c } from "@node-rs/crc32";
+import { crc32c } from "@quorate/common/internal/crc32c";
 import type { Block } from "../record/block.js";
 import { keyHashOf } from "./key-hash.js";
 import { keyEndOf, keyStartOf } from "../record/record.js";

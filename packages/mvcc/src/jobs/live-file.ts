@@ -1,6 +1,6 @@
-import { crc32c } from "@node-rs/crc32";
 import { type Clock, giveAway, type Revision } from "@quorate/common";
 import { type Pacing, withCode } from "@quorate/common/internal";
+import { crc32c } from "@quorate/common/internal/crc32c";
 import type { Runtime } from "../backend/threads/runtime.js";
 import type { DatabaseFile } from "../backend/file/database-file.js";
 import { journalModeAt } from "../backend/file/foreign-log.js";

@@ -1,6 +1,6 @@
-import { crc32c } from "@node-rs/crc32";
 import type { Revision, SpanContext } from "@quorate/common";
 import type { Span } from "@quorate/common/internal";
+import { crc32c } from "@quorate/common/internal/crc32c";
 import { emptyHash } from "../backend/query/hasher.js";
 import type { BackendJob, HashRequest } from "../backend/jobs.js";
 import type { Buckets } from "../write-buffer/buckets.js";

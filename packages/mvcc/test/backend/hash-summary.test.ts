@@ -1,4 +1,4 @@
-import { crc32c } from "@node-rs/crc32";
+import { crc32c } from "@quorate/common/internal/crc32c";
 import { describe, expect, it } from "vitest";
 import { HashSummary, type HashChunk } from "../../src/backend/query/hash-summary.js";
 

@@ -1,7 +1,7 @@
 import { randomBytes } from "node:crypto";
-import { crc32c } from "@node-rs/crc32";
 import type { LeaseId, Revision } from "@quorate/common";
 import { ByteSlab } from "@quorate/common/internal";
+import { crc32c } from "@quorate/common/internal/crc32c";
 import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { closingChecksum, combineCrc } from "../../src/backend/format/crc.js";

@@ -1,5 +1,5 @@
 // The wire format of a batch of Raft messages: a CRC-32C, then each message with a 32-bit big-endian length prefix.
-import { crc32c } from "@node-rs/crc32";
+import { crc32c } from "@quorate/common/internal/crc32c";
 
 const lengthBytes = 4;
 /**

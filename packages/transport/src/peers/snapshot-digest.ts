@@ -1,4 +1,4 @@
-import { crc32c } from "@node-rs/crc32";
+import { crc32c } from "@quorate/common/internal/crc32c";
 
 /**
  * The header with which a sender announces a CRC-32C digest. Every sender sets it, because a receiver of release 0.6.0

@@ -1,4 +1,4 @@
-import { crc32c } from "@node-rs/crc32";
+import { crc32c } from "@quorate/common/internal/crc32c";
 
 /** The frames of a snapshot's sender: one "begin", the chunks, and one "end". */
 export type SenderFrame =

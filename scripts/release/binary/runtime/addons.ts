@@ -7,7 +7,7 @@ import { loadFromBytes } from "./addon-file.ts";
 import { programName } from "./layout.ts";
 
 /** The native addons in the executable. */
-export const addonNames = ["crc32", "sqlite", "bcrypt", "koffi"] as const;
+export const addonNames = ["sqlite", "bcrypt", "koffi"] as const;
 export type AddonName = (typeof addonNames)[number];
 
 const loaded = new Map<AddonName, unknown>();

@@ -8,9 +8,8 @@ import { embeddedRoot, moduleParameters } from "./layout.ts";
 
 type Require = ((id: string) => unknown) & { resolve(id: string): string };
 
-/** What the bundles leave outside. Of crc32 and koffi they use only what the addon itself exports. */
+/** What the bundles leave outside. Of koffi they use only what the addon itself exports. */
 const outside: Readonly<Record<string, () => unknown>> = {
-  "@node-rs/crc32": loadChecksums,
   "@node-rs/bcrypt": () => requireEmbedded("./packages/bcrypt.js"),
   "@node-rs/bcrypt/addon": () => loadAddon("bcrypt"),
   "better-sqlite3": () => requireEmbedded("./packages/sqlite.js"),
@@ -20,15 +19,6 @@ const outside: Readonly<Record<string, () => unknown>> = {
     createRequire: (file: string) => requireIn(dirname(file.startsWith("file:") ? fileURLToPath(file) : file)),
   }),
 };
-
-/** The server requires this at its top, also for `--version`. So only the first use ends the process. */
-function loadChecksums(): unknown {
-  try {
-    return loadAddon("crc32");
-  } catch {
-    return new Proxy({}, { get: (_, name) => Reflect.get(loadAddonOrExit("crc32") as object, name) });
-  }
-}
 
 const modules = new Map<string, { exports: unknown }>();
 

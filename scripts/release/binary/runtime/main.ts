@@ -26,10 +26,7 @@ nameProcess(); // last, since setting the title changes the name too
 function runServer(): void {
   process.env.QUORATE_PROGRAM = name;
   process.env.MIMALLOC_ALLOW_THP ??= "0"; // as in `runBundled`, which runs after the addons have loaded
-  if (startsMember(process.argv.slice(2))) {
-    loadAddonOrExit("sqlite");
-    loadAddonOrExit("crc32");
-  }
+  if (startsMember(process.argv.slice(2))) loadAddonOrExit("sqlite");
   for (const addon of addonNames) {
     try {
       loadAddon(addon); // now, since threads cannot

@@ -17,11 +17,9 @@ export class InstalledCopy {
   constructor() {
     onTestFinished(() => rmSync(this.work, { recursive: true, force: true, maxRetries: 5 }));
     for (const part of ["bin", "apps/server/dist/bundle", "node_modules/better-sqlite3"]) this.add(part);
-    for (const name of ["crc32", "bcrypt"]) {
-      // Beside each package lies the one with its library for this machine.
-      const scope = dirname(realpathSync(join(checkout, "node_modules/@node-rs", name)));
-      for (const one of readdirSync(scope)) this.add(`node_modules/@node-rs/${one}`, join(scope, one));
-    }
+    // Beside the package lies the one with its library for this machine.
+    const scope = dirname(realpathSync(join(checkout, "node_modules/@node-rs/bcrypt")));
+    for (const one of readdirSync(scope)) this.add(`node_modules/@node-rs/${one}`, join(scope, one));
     mkdirSync(join(this.root, "apps/console/dist/site"), { recursive: true });
     writeFileSync(join(this.root, "apps/console/dist/site/index.html"), "the console");
     mkdirSync(join(this.work, "path"));

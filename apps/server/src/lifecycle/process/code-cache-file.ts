@@ -1,7 +1,5 @@
 // The file format of V8's code cache. It adds a checksum, because V8 verifies only the length of the source.
-import type * as Crc32 from "@node-rs/crc32";
-
-type Checksum = typeof Crc32.crc32c;
+import { crc32c } from "@quorate/common/internal/crc32c";
 
 /** The header holds a checksum of the source and the code, padded so that the code is aligned for V8. */
 const headerBytes = 8;
@@ -30,14 +28,14 @@ export function freeBuffer({ buffer, length }: Uint8Array): void {
   if (buffer instanceof ArrayBuffer && length > Buffer.poolSize) buffer.transfer(0);
 }
 
-export function packCode(code: Uint8Array, source: Uint8Array, crc32c: Checksum): Buffer {
+export function packCode(code: Uint8Array, source: Uint8Array): Buffer {
   const header = Buffer.alloc(headerBytes);
   header.writeUInt32LE(crc32c(code, crc32c(source)), 0);
   return Buffer.concat([header, code]);
 }
 
 /** @returns undefined if the file is damaged or belongs to another source. */
-export function unpackCode(file: Buffer, source: Uint8Array, crc32c: Checksum): Uint8Array | undefined {
+export function unpackCode(file: Buffer, source: Uint8Array): Uint8Array | undefined {
   const code = codeWithoutChecksum(file);
   return code.length > 0 && file.readUInt32LE(0) === crc32c(code, crc32c(source)) ? code : undefined;
 }

@@ -2,14 +2,12 @@ import { readFileSync } from "node:fs";
 import { access, constants as modes, mkdir, readdir, rename, rm, stat, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { constants, Script } from "node:vm";
-import type * as Crc32 from "@node-rs/crc32";
 import { codeFolder, freeBuffer, packCode, scriptText, codeWithoutChecksum, unpackCode } from "./code-cache-file.js";
 import { withLaunchFlagsHash, withCurrentFlagsHash, launchFlagsHash } from "./code-flags-hash.js";
 
 /** The cache directory keeps the code of this many builds. */
 const buildsMax = 4;
 
-type Checksum = typeof Crc32.crc32c;
 type LoadedModule = { exports: unknown };
 type ModuleWrapper = (
   exports: unknown,
@@ -29,9 +27,6 @@ export class CodeCache {
   readonly #read: (file: string) => Uint8Array;
   readonly #embedded: ((path: string) => Uint8Array | undefined) | undefined;
   readonly #requireExternal: (id: string) => unknown;
-  /** Loaded on use: without a cache, `--version` needs no addon. */
-  readonly #checksum: Checksum = (...input) =>
-    (this.#requireExternal("@node-rs/crc32") as typeof Crc32).crc32c(...input);
   readonly #loaded = new Map<string, LoadedModule>();
   /** The scripts that had no usable cached code, by file. `save` writes their code. */
   readonly #unsaved = new Map<string, Script>();
@@ -93,7 +88,7 @@ export class CodeCache {
       // One file at a time, so that requests are served in between.
       for (const [file, script] of unsaved) {
         const code = withLaunchFlagsHash(script.createCachedData());
-        const bytes = packCode(code, this.#read(file), this.#checksum);
+        const bytes = packCode(code, this.#read(file));
         await writeCode(`${this.#cacheDirectory}/${file}.code`, bytes);
         for (const garbage of [code, bytes]) freeBuffer(garbage);
       }
@@ -112,7 +107,7 @@ export class CodeCache {
 
   #readCode(path: string, source: Uint8Array): Uint8Array | undefined {
     try {
-      const code = unpackCode(readFileSync(path), source, this.#checksum);
+      const code = unpackCode(readFileSync(path), source);
       return code && withCurrentFlagsHash(code);
     } catch {
       return undefined;

@@ -10,7 +10,6 @@ export const sqliteAddon = "better-sqlite3/addon";
 
 /** How the addons that threads need are loaded from their packages, by the name under which the bundle requires them. */
 const addonLoaders: Readonly<Record<string, (require: NodeJS.Require) => unknown>> = {
-  "@node-rs/crc32": (require) => require("@node-rs/crc32"),
   [sqliteAddon]: (require) => require(join(dirname(require.resolve("better-sqlite3")), "binding.js")).getBinding(),
 };
 

@@ -16,17 +16,14 @@ export type Loader = Readonly<{ prestarted: Pick<PrestartedThreads, "start">; sa
  * @param embedded the asset keys of the files in the single executable, which has checked its addons itself.
  */
 export function runBundled(file: string, embedded?: ReadonlyMap<string, string>): void {
-  // The addons' allocator would ask for a huge page of 2 MiB for each of them. It reads this variable when it loads.
+  // The bcrypt addon's allocator would ask for a huge page of 2 MiB. It reads this variable when it loads.
   process.env.MIMALLOC_ALLOW_THP ??= "0";
   // The installed files are held in memory, so that an upgrade that replaces them cannot affect this process.
   const { codeCache, requireExternal, prestarted } = openBundle(
     import.meta.dirname,
     embedded === undefined ? holdInstalledFiles([import.meta.dirname, consoleDirectory]) : holdEmbeddedFiles(embedded),
   );
-  if (embedded === undefined) {
-    checkPlatform(requireExternal);
-    requireExternal("@node-rs/crc32"); // Load it on the main thread before any worker needs it.
-  }
+  if (embedded === undefined) checkPlatform(requireExternal);
   try {
     requireExternal("@node-rs/bcrypt"); // Load it now, because an upgrade may remove its files before its first use.
   } catch {

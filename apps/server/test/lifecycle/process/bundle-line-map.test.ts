@@ -112,6 +112,6 @@ describe("package.json", () => {
   it("names the native addons that the bundle leaves out in the versions of those who use them", () => {
     const own = read("apps/server");
     expect(own["better-sqlite3"]).toBe(read("packages/mvcc")["better-sqlite3"]);
-    expect(own["@node-rs/crc32"]).toBe(read("packages/wal")["@node-rs/crc32"]);
+    expect(own["@node-rs/bcrypt"]).toBe(read("packages/auth")["@node-rs/bcrypt"]);
   });
 });

@@ -2,7 +2,6 @@ import { cpSync, mkdirSync, readdirSync, readFileSync, statSync, utimesSync, wri
 import { createRequire } from "node:module";
 import { dirname, join } from "node:path";
 import { Script } from "node:vm";
-import { crc32c } from "@node-rs/crc32";
 import { describe, expect, it } from "vitest";
 import { codeFolder, freeBuffer, packCode, scriptText } from "../../../src/lifecycle/process/code-cache-file.js";
 import { CodeCache } from "../../../src/lifecycle/process/code-cache.js";
@@ -113,10 +112,10 @@ describe("CodeCache", () => {
     exports.name?.();
     const path = join(directory, "code", codeFolder, "part.js.code");
     mkdirSync(dirname(path), { recursive: true });
-    const good = packCode(script.createCachedData(), source, crc32c);
+    const good = packCode(script.createCachedData(), source);
     const corrupt = Buffer.concat([good.subarray(0, -1), Buffer.of(~(good.at(-1) as number))]);
     const said: string[] = [];
-    for (const bytes of [good, corrupt, packCode(script.createCachedData(), other, crc32c), good.subarray(0, 3)]) {
+    for (const bytes of [good, corrupt, packCode(script.createCachedData(), other), good.subarray(0, 3)]) {
       writeFileSync(path, bytes);
       // V8 would otherwise find the text in its own cache.
       const fresh = join(scratchDirectory(), "bundle");

@@ -2,8 +2,8 @@
 // ring buffer, from which a reader such as a snapshot download takes them. If that reader falls behind, the rest can
 // spill to a temporary file.
 import { parentPort } from "node:worker_threads";
-import { crc32c } from "@node-rs/crc32";
 import { assert } from "@quorate/common";
+import { crc32c } from "@quorate/common/internal/crc32c";
 import type { CopyRequest } from "../../mvcc.js";
 import { checkedChunkBytes } from "../file/files.js";
 import { WritableFile } from "../file/writable-file.js";

@@ -1,6 +1,6 @@
-import { crc32c } from "@node-rs/crc32";
 import type { Logger } from "@quorate/common";
 import { copyOwnerAndMode, freeBytesOf, inheritOwner, withCode } from "@quorate/common/internal";
+import { crc32c } from "@quorate/common/internal/crc32c";
 import {
   close,
   closeSync,

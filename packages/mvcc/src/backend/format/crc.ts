@@ -1,7 +1,6 @@
 // CRC-32C arithmetic. A CRC is linear, so checksums can be combined and reversed without reading the data again.
 // That lets many concatenated records be verified in one pass, and lets HashKV reuse stored checksums.
-import { crc32c } from "@node-rs/crc32";
-import { tableCrc32c } from "@quorate/common/internal";
+import { crc32c, tableCrc32c } from "@quorate/common/internal/crc32c";
 
 /** CRC-32C, with its bits reversed. */
 const polynomial = 0x82f63b78;

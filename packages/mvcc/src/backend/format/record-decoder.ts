@@ -1,7 +1,7 @@
 // A stored record is an encoded mvccpb.KeyValue. In data format 2, a trailer follows it with a checksum and, if the
 // value is compressed, the length and CRC of the original.
-import { crc32c } from "@node-rs/crc32";
 import { type ByteSlab, varintLength, writeVarint } from "@quorate/common/internal";
+import { crc32c } from "@quorate/common/internal/crc32c";
 import { Block } from "../../record/block.js";
 import { keyOf, parseRecord } from "../../record/record.js";
 import { corruption, undecodable } from "../verify/corruption.js";

@@ -1,5 +1,5 @@
-import { crc32c } from "@node-rs/crc32";
 import { varintLength, writeVarint } from "@quorate/common/internal";
+import { crc32c } from "@quorate/common/internal/crc32c";
 import { parseRecord } from "../../record/record.js";
 import { closingChecksumOf } from "./crc.js";
 import { addSavings, noSavings, type CompressionSavings } from "./compression-savings.js";

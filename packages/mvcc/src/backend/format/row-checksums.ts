@@ -1,4 +1,4 @@
-import { crc32c } from "@node-rs/crc32";
+import { crc32c } from "@quorate/common/internal/crc32c";
 import type { DataFormat } from "../../mvcc.js";
 
 // Computes the column `checksum` of each table, which data format 2 adds. It is NULL in rows of an upgraded file that

@@ -1,5 +1,4 @@
-import { crc32c } from "@node-rs/crc32";
-import { tableCrc32c } from "@quorate/common/internal";
+import { crc32c, tableCrc32c } from "@quorate/common/internal/crc32c";
 import type { Statement } from "better-sqlite3";
 import type { HashRequest } from "../jobs.js";
 import { blankRecord } from "../../record/record.js";

@@ -1,4 +1,4 @@
-import { crc32c } from "@node-rs/crc32";
+import { crc32c } from "@quorate/common/internal/crc32c";
 import { checkedChunkBytes } from "../file/files.js";
 import { decoderOf } from "../format/backend-state.js";
 import { combineCrc } from "../format/crc.js";

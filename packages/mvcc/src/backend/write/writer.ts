@@ -1,6 +1,6 @@
 import type { BucketChange, DataFormat } from "../../mvcc.js";
-import { crc32c } from "@node-rs/crc32";
 import { assert } from "@quorate/common";
+import { crc32c } from "@quorate/common/internal/crc32c";
 import type { Statement } from "better-sqlite3";
 import { bytesFromLatin1 } from "../../record/key-range.js";
 import { FlushBatchCursor } from "../../record/flush-batch.js";

@@ -1,4 +1,13 @@
-// CRC-32C for short inputs, for which a call into native code costs more than it saves.
+// CRC-32C (Castagnoli). It has an entry point of its own, so that the client and the CLI do not load `node:zlib`.
+
+/** `@types/node` does not declare this function of `node:zlib` yet. */
+type Zlib = Readonly<{ crc32c(data: string | Uint8Array, initial?: number): number }>;
+
+/**
+ * The CRC-32C of `data`, continued from `initial`. It throws unless `initial` is an unsigned 32-bit number, as its result is.
+ * A named import would fail on an older Node before `checkNodeVersion` could say why.
+ */
+export const { crc32c } = process.getBuiltinModule("node:zlib") as unknown as Zlib;
 
 /** The number of input bytes for each step, each of which has a table of its own ("slicing-by-8"). */
 const slices = 8;
@@ -20,7 +29,11 @@ function buildTable(): Int32Array {
   return built;
 }
 
-/** The CRC-32C of `bytes[start, end)`, continued from `initial`. @returns an unsigned 32-bit number. */
+/**
+ * The CRC-32C of `bytes[start, end)`, continued from `initial`. It is for short inputs, for which a call into native code
+ * costs more than it saves.
+ * @returns an unsigned 32-bit number.
+ */
 export function tableCrc32c(bytes: Uint8Array, start: number, end: number, initial: number): number {
   const t = table;
   let crc = ~initial;

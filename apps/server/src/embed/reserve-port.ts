@@ -7,7 +7,8 @@ export type ReservedPort = Readonly<{ port: number; release(): void }>;
  * Finds a free port and keeps it, without listening on it. An open connection that was accepted on
  * the port stops the system from giving it to anybody who asks for a free one, while a member can
  * still bind it by number. So no parallel test takes it before the start or between `kill` and
- * `restart`, and meanwhile clients are refused as by a dead process.
+ * `restart`, and meanwhile clients are refused as by a dead process. A `BoundSocket` would not do,
+ * because BSD sockets, as on macOS, do not let a second one bind its address.
  */
 export async function reservePort(host: string): Promise<ReservedPort> {
   const sockets: Socket[] = [];

@@ -1,4 +1,4 @@
-import { connect, createServer } from "node:net";
+import { BoundSocket, createServer } from "node:net";
 import { bindHost, listenOn } from "@quorate/transport/internal";
 import type { ListenerPlan } from "../../config/config.js";
 import { codeOf } from "../../failure/system-error.js";
@@ -24,24 +24,10 @@ export async function canSharePorts(): Promise<boolean> {
  */
 export async function reservePort(address: Port): Promise<Port> {
   if (address.port === 0) return { ...address, port: await listenOnce(address), sharesPort: true };
-  if (address.sharesPort !== true) await bindHost(address.host, (host) => bindWithoutListening(host, address.port));
+  // This must not listen: a client that waits for the port would find it open, and be refused until the threads have started.
+  if (address.sharesPort !== true)
+    await bindHost(address.host, async (host) => new BoundSocket({ host, port: address.port }).close());
   return { ...address, sharesPort: true };
-}
-
-/**
- * Binds without listening. Otherwise a client that waits for the port would find it open, and then be refused until the
- * threads have started. Node binds without listening only for an outgoing socket, so this connects to port 0.
- */
-async function bindWithoutListening(address: string, port: number): Promise<void> {
-  const loopback = address.includes(":") ? "::1" : "127.0.0.1";
-  const socket = connect({ localAddress: address, localPort: port, host: loopback, port: 0 });
-  await new Promise((resolve, reject) => {
-    socket.once("connectionAttempt", () => queueMicrotask(() => socket.destroy()));
-    socket.once("error", (error: NodeJS.ErrnoException) => {
-      if (error.syscall === "bind") reject(error);
-    });
-    socket.once("close", resolve);
-  });
 }
 
 async function listenOnce(address: Port): Promise<number> {

@@ -83,8 +83,7 @@ export class Passwords {
     const { atOnceMax: concurrencyMax, waitingMax } = this.#options;
     if (this.#runningCount >= concurrencyMax) {
       if (this.#waitingCount >= waitingMax) throw new AuthError({ code: "auth/too-many-logins" });
-      const queue = this.#waiting.get(client) ?? [];
-      this.#waiting.set(client, queue);
+      const queue = this.#waiting.getOrInsertComputed(client, () => []);
       this.#waitingCount++;
       await new Promise<void>((run) => queue.push(run));
     } else this.#runningCount++;

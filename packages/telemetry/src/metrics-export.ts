@@ -91,8 +91,7 @@ function histogramsOf(name: string, values: readonly Value[], times: Times): Dat
   for (const { labels, value, metricName } of values) {
     const { le, ...attributes } = labels as Record<string, string | number>;
     const key = JSON.stringify(attributes);
-    const one = found.get(key) ?? { attributes, bounds: [], totals: [], sum: 0, count: 0 };
-    found.set(key, one);
+    const one = found.getOrInsertComputed(key, () => ({ attributes, bounds: [], totals: [], sum: 0, count: 0 }));
     if (metricName === `${name}_sum`) one.sum = value;
     else if (metricName === `${name}_count`) one.count = value;
     else if (le !== "+Inf") {

@@ -178,9 +178,11 @@ export class SimulatedNetwork {
    */
   impair(from: MemberId, to: MemberId, fault: LinkFault): void {
     const timedOut = (): void => this.#reportLosses((sender, receiver) => sender === from && receiver === to);
-    const links = this.#links.get(from) ?? new Map<MemberId, SimulatedLink>();
-    const link = links.get(to) ?? new SimulatedLink({ clock: this.#clock, random: this.#random, timedOut });
-    this.#links.set(from, links.set(to, link));
+    const links = this.#links.getOrInsertComputed(from, () => new Map());
+    const link = links.getOrInsertComputed(
+      to,
+      () => new SimulatedLink({ clock: this.#clock, random: this.#random, timedOut }),
+    );
     link.setFault(fault);
   }
 

@@ -53,8 +53,7 @@ export class LimitLog {
 
   #warn(message: string, limit: LimitName, remote: RemoteEnd, reason: string): void {
     const key = `${message} ${limit}`;
-    const log = this.#logs.get(key) ?? new RejectionLog(message, this.#ports);
-    this.#logs.set(key, log);
+    const log = this.#logs.getOrInsertComputed(key, () => new RejectionLog(message, this.#ports));
     log.add(reason, { limit, "remote-addr": addressOf(remote) });
   }
 }

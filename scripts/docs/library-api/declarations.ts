@@ -89,9 +89,8 @@ export class DeclarationFile {
       node.type === "VariableDeclaration" ? node.declarations.map(({ id }) => id) : "id" in node ? [node.id] : [];
     const names = ids.flatMap((id) => (id?.type === "Identifier" ? [id.name] : []));
     for (const name of names) {
-      const declaration = this.#declared.get(name) ?? { name, file: this, statements: [] };
+      const declaration = this.#declared.getOrInsertComputed(name, () => ({ name, file: this, statements: [] }));
       declaration.statements.push({ node, start });
-      this.#declared.set(name, declaration);
     }
     return names;
   }

@@ -59,8 +59,7 @@ export class ClientAuthorities {
 
   record({ kind, authority, certificate: { subject } }: ClientObservation): void {
     if (kind === "still-connected") return;
-    const clients: Clients = this.#byAuthority.get(authority) ?? { open: new Map() };
-    this.#byAuthority.set(authority, clients);
+    const clients = this.#byAuthority.getOrInsertComputed(authority, () => ({ open: new Map() }));
     const count = (clients.open.get(subject) ?? 0) + (kind === "handshake" ? 1 : -1);
     if (count > 0) clients.open.set(subject, count);
     else clients.open.delete(subject);

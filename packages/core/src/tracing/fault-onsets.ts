@@ -28,8 +28,7 @@ export class FaultOnsets {
     const episode = this.#episodes.get(peer)?.get(kind);
     if (episode === undefined) {
       const first = { startMs: undefined, lastMs: isFaulty ? endMs : Number.NEGATIVE_INFINITY };
-      const ofPeer = this.#episodes.get(peer) ?? new Map<OnsetKind, Episode>();
-      this.#episodes.set(peer, ofPeer.set(kind, { ...first, hasRecovered: !isFaulty }));
+      this.#episodes.getOrInsertComputed(peer, () => new Map()).set(kind, { ...first, hasRecovered: !isFaulty });
     } else if (isFaulty) {
       const isNew = episode.startMs === undefined || startMs - episode.lastMs >= quietMs;
       // Without requests there are no syncs, so time alone does not show that a disk has recovered.

@@ -19,7 +19,7 @@ export function parseInitialCluster(text: string): InitialCluster | string {
     if (part.trim() === "") continue;
     const equals = part.indexOf("=");
     const name = (equals < 0 ? part : part.slice(0, equals)).trim();
-    texts.set(name, [...(texts.get(name) ?? []), equals < 0 ? "" : part.slice(equals + 1)]);
+    texts.getOrInsert(name, []).push(equals < 0 ? "" : part.slice(equals + 1));
   }
   const cluster = new Map<string, readonly MemberUrl[]>();
   for (const [name, urls] of texts) {

@@ -264,8 +264,7 @@ export class RevisionMetadataTable {
   #addAuthor(user: string, client: string): number {
     if (this.#authorNames.length >= authorsMax) this.#forgetOlderAuthors();
     const authorId = this.#authorNames.push(`${user.replaceAll("\n", "\\n")}\n${client === "" ? "\n" : client}`) - 1;
-    const users = this.#authorIds.get(client) ?? new Map<string, number>();
-    this.#authorIds.set(client, users.set(user, authorId));
+    this.#authorIds.getOrInsertComputed(client, () => new Map()).set(user, authorId);
     return authorId;
   }
 

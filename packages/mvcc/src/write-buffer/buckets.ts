@@ -41,12 +41,7 @@ export class Buckets {
   }
 
   #get(name: string): Map<string, Uint8Array> {
-    let bucket = this.#buckets.get(name);
-    if (bucket === undefined) {
-      bucket = new Map();
-      this.#buckets.set(name, bucket);
-    }
-    return bucket;
+    return this.#buckets.getOrInsertComputed(name, () => new Map());
   }
 }
 

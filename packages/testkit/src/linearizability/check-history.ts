@@ -222,9 +222,7 @@ class HistoryCheck {
 }
 
 function addTo(lists: Map<number, CompletedOperation[]>, revision: number, operation: CompletedOperation): void {
-  const list = lists.get(revision);
-  if (list === undefined) lists.set(revision, [operation]);
-  else list.push(operation);
+  lists.getOrInsertComputed(revision, () => []).push(operation);
 }
 
 function show(value: unknown): string {

@@ -42,8 +42,7 @@ export class HandshakeQueue {
     };
     const remove = (): void => this.#remove(address, socket);
     socket.on("readable", read).on("close", remove);
-    const waiting = this.#byAddress.get(address) ?? new Map<Socket, () => void>();
-    this.#byAddress.set(address, waiting);
+    const waiting = this.#byAddress.getOrInsertComputed(address, () => new Map<Socket, () => void>());
     waiting.set(socket, () => {
       socket.off("readable", read).off("close", remove);
       if (!socket.readable) return void socket.destroy();

@@ -40,8 +40,7 @@ export class OpenConnections {
     this.#limit = limit;
     this.#reserved = limit.size.reserved ?? 0;
     this.#ports = ports;
-    this.#listeners = listenersByLimit.get(limit) ?? new Set();
-    listenersByLimit.set(limit, this.#listeners);
+    this.#listeners = listenersByLimit.getOrInsertComputed(limit, () => new Set());
   }
 
   /** @returns false if the connection has to be refused. Otherwise it counts as busy until `track`. */

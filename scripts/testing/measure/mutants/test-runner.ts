@@ -57,7 +57,7 @@ export class TestRunner {
     let [file, place] = ["", ""];
     for (const event of events()) {
       const [, kind, value = ""] = /^(\w*) ?(.*)/.exec(event) ?? [];
-      if (kind === "reached") reached.set(place, [...(reached.get(place) ?? []), value]);
+      if (kind === "reached") reached.getOrInsert(place, []).push(value);
       if (kind === "done") durations.set(place, Number(value));
       if (kind === "file") file = value;
       if (kind !== "reached") place = kind === "test" ? value : file;

@@ -132,8 +132,7 @@ async function pruneOldBuilds(directory: string): Promise<void> {
   for (const name of await readdir(directory)) {
     const [, stem, ending] = /^(.+)-[\w-]{8}(\..*code)$/.exec(name) ?? [];
     if (stem === undefined) continue;
-    const key = stem + ending;
-    builds.set(key, [...(builds.get(key) ?? []), join(directory, name)]);
+    builds.getOrInsert(stem + ending, []).push(join(directory, name));
   }
   for (const paths of builds.values()) {
     if (paths.length <= buildsMax) continue;

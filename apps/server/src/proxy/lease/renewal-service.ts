@@ -28,8 +28,10 @@ export class RenewalService {
     services.bidi(path, (call) => {
       const identity = identityOf(call.metadata);
       const groupKey = JSON.stringify(identity);
-      const group = this.#groups.get(groupKey) ?? { renewals: this.#renewalsFor(identity), streams: 0 };
-      this.#groups.set(groupKey, group);
+      const group = this.#groups.getOrInsertComputed(groupKey, () => ({
+        renewals: this.#renewalsFor(identity),
+        streams: 0,
+      }));
       group.streams += 1;
       new RenewalStream(call, group.renewals, () => {
         group.streams -= 1;

@@ -91,8 +91,6 @@ export class FailoverRejections {
   }
 
   connectionOf({ peer }: RejectableCall): RejectionHistory {
-    const connection = this.#connections.get(peer) ?? new RejectionHistory();
-    this.#connections.set(peer, connection);
-    return connection;
+    return this.#connections.getOrInsertComputed(peer, () => new RejectionHistory());
   }
 }

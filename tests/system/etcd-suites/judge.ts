@@ -29,7 +29,7 @@ export type Verdict = Readonly<{
 export const topLevel = (name: string): string => name.replace(/\/.*/, "");
 
 function covers(pattern: string, name: string): boolean {
-  const parts = pattern.split("*").map((part) => part.replace(/\W/g, "\\$&"));
+  const parts = pattern.split("*").map((part) => RegExp.escape(part));
   return new RegExp(`^${parts.join(".*")}(/|$)`).test(name);
 }
 

@@ -21,7 +21,7 @@ export class Names {
       .filter(([name]) => name !== "ENDPOINTS")
       .flatMap(([name, value]) => formsOf(name, value));
     for (const { name, form, isWord } of forms.sort((a, b) => b.form.length - a.form.length)) {
-      const pattern = form.replace(/[.*+?^${}()|[\]\\]/g, "\\$&");
+      const pattern = RegExp.escape(form);
       result = result.replace(new RegExp(isWord ? `(?<!\\w)${pattern}(?!\\w)` : pattern, "g"), () => `{${name}}`);
     }
     return result;

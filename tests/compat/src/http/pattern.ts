@@ -100,19 +100,15 @@ function toRegularExpression(expected: string, variables: Variables, captured: s
   const chunks = expected.split(/\{\{(\w+)\}\}/);
   return chunks
     .map((chunk, index) => {
-      if (index % 2 === 0) return escapeText(chunk);
+      if (index % 2 === 0) return RegExp.escape(chunk);
       const fixed = fixedPatterns.get(chunk);
       if (fixed !== undefined) return fixed;
       const known = variables.get(chunk);
-      if (known !== undefined) return escapeText(String(known));
+      if (known !== undefined) return RegExp.escape(String(known));
       captured.push(chunk);
       return "([\\s\\S]+?)";
     })
     .join("");
-}
-
-function escapeText(text: string): string {
-  return text.replace(/[\\^$.*+?()[\]{}|/-]/g, "\\$&");
 }
 
 function differ(path: string, expected: Json, actual: Json | undefined): Mismatch {

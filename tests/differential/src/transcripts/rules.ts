@@ -28,9 +28,8 @@ const more: Outcomes = (etcd, quorate) => Number(quorate) > Number(etcd);
 const fewer: Outcomes = (etcd, quorate) => Number(quorate) < Number(etcd);
 const anything: Outcomes = () => true;
 
-const literal = (text: string): string => text.replace(/[^\w ]/g, "\\$&");
 const line = (text: string, aspect: string, outcomes: Outcomes): Entry => [
-  new RegExp(`^log "${literal(text)}": ${aspect}$`),
+  new RegExp(`^log "${RegExp.escape(text)}": ${aspect}$`),
   outcomes,
 ];
 const metric = (pattern: string, phases: string, outcomes: Outcomes): Entry => [

@@ -76,4 +76,8 @@ export class BoltFileDatabase implements EtcdDatabase {
   close(): void {
     this.#file.close();
   }
+
+  [Symbol.dispose](): void {
+    this.close();
+  }
 }

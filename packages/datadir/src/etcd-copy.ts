@@ -15,14 +15,10 @@ export const etcdCopy: CopyProgram = {
 };
 
 export function copyAsEtcd(request: CopyRequest): void {
-  const database = openSource(request);
-  try {
-    // With a ring buffer, the copy is streamed to another thread instead of being written to a file.
-    if (request.ring === undefined) writeEtcdFile(viewForEtcd(database), request.to);
-    else streamEtcdFile(database, request);
-  } finally {
-    database.close();
-  }
+  using database = openSource(request);
+  // With a ring buffer, the copy is streamed to another thread instead of being written to a file.
+  if (request.ring === undefined) writeEtcdFile(viewForEtcd(database), request.to);
+  else streamEtcdFile(database, request);
 }
 
 /** Rethrows corruption as the original `MvccError`, which is the only form that the store recognizes. */

@@ -32,15 +32,11 @@ export async function importEtcd(
   options: ImportOptions,
   ports: { clock: Clock; logger: Logger },
 ): Promise<ImportResult> {
-  const etcd = new StoppedEtcd(options.from, { isMigration: false, skipsV2Keys: options.skipsV2Keys }, ports);
-  try {
-    return await makeMember(options.to, ports, async (target) => {
-      const imported = await etcd.writeTo(target, (changes) => options.onProgress?.(changes));
-      // An origin record without a snapshot says that the data was imported, so the members compare it.
-      writeOrigin(target.database, {});
-      return imported;
-    });
-  } finally {
-    etcd.close();
-  }
+  using etcd = new StoppedEtcd(options.from, { isMigration: false, skipsV2Keys: options.skipsV2Keys }, ports);
+  return await makeMember(options.to, ports, async (target) => {
+    const imported = await etcd.writeTo(target, (changes) => options.onProgress?.(changes));
+    // An origin record without a snapshot says that the data was imported, so the members compare it.
+    writeOrigin(target.database, {});
+    return imported;
+  });
 }

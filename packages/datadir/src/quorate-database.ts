@@ -48,6 +48,10 @@ export class QuorateDatabase implements EtcdDatabase {
     this.#reader.close();
   }
 
+  [Symbol.dispose](): void {
+    this.close();
+  }
+
   *#records(): Generator<BucketEntry> {
     for (const stored of this.#reader.records()) yield [recordKey(stored), stored.record];
   }

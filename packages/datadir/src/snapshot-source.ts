@@ -59,12 +59,8 @@ export function checkStructure(path: string, readable: string): void {
     return;
   }
   lockSource(path)();
-  const database = new BoltFileDatabase(readable);
-  try {
-    database.check();
-  } finally {
-    database.close();
-  }
+  using database = new BoltFileDatabase(readable);
+  database.check();
 }
 
 /** Keeps etcd away from a database that is read as a snapshot. @returns what releases it. @throws DatadirError. */

@@ -149,6 +149,10 @@ export class StoppedEtcd {
     this.database.close();
     this.#unlock();
   }
+
+  [Symbol.dispose](): void {
+    this.close();
+  }
 }
 
 function checkMigratable(database: EtcdDatabase): void {

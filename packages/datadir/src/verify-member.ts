@@ -1,4 +1,4 @@
-import { mkdtempSync, rmSync } from "node:fs";
+import { mkdtempDisposableSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { findCorruption, hasForeignLog } from "@quorate/mvcc/internal";
@@ -34,13 +34,9 @@ export function verifyMember(
   const applied = tryCheck("database", () => {
     if (!hasForeignLog(paths.database)) return databaseFindings(paths.database, findings, describeError);
     findings.push({ isOk: true, text: "db-wal belongs to another state of the database, so a start ignores it." });
-    const scratch = mkdtempSync(join(tmpdir(), "quorate-verify-"));
-    try {
-      const copyPath = readablePath(paths.database, () => scratch);
-      return databaseFindings(copyPath, findings, describeError);
-    } finally {
-      rmSync(scratch, { recursive: true, force: true });
-    }
+    using scratch = mkdtempDisposableSync(join(tmpdir(), "quorate-verify-"));
+    const copyPath = readablePath(paths.database, () => scratch.path);
+    return databaseFindings(copyPath, findings, describeError);
   });
   if (log !== undefined && applied !== undefined) findings.push(checkLogMatchesDatabase(log, applied));
   return findings;

@@ -77,10 +77,6 @@ function openIfPresent(disk: Disk, path: string): SegmentReader | undefined {
 /** Whether a batch is still unreadable after the header of a later batch has proved that it was written and synced. */
 function staysBroken(disk: Disk, { reader, offset, checksum }: SegmentEnd): boolean {
   if (!reader.wasSyncedAt(offset)) return false;
-  const again = openIfPresent(disk, reader.path);
-  try {
-    return again?.readBatch(offset, checksum, new VerifiedRecords()).kind === "broken";
-  } finally {
-    again?.close();
-  }
+  using again = openIfPresent(disk, reader.path);
+  return again?.readBatch(offset, checksum, new VerifiedRecords()).kind === "broken";
 }

@@ -37,32 +37,28 @@ export function* scanEntries(
   });
   const first = segments.findLastIndex(({ firstIndex }) => firstIndex <= from);
   for (const { name, sequence } of first === -1 ? [] : segments.slice(first)) {
-    const reader = new SegmentReader(ports.disk, `${directory}/${name}`, chunkBytes);
-    try {
-      let at =
-        position?.sequence === sequence
-          ? position
-          : { sequence, offset: segmentHeaderBytes, checksum: reader.firstChecksum };
-      for (;;) {
-        const records = new VerifiedRecords();
-        const batch = reader.readBatch(at.offset, at.checksum, records);
-        if (batch.kind === "broken") return;
-        if (batch.kind === "end") break;
-        const entries: WalEntry[] = [];
-        let isReset = false;
-        for (let record = 0; record < records.length; record++) {
-          if (records.typeAt(record) === RecordType.reset) {
-            isReset = true;
-            entries.length = 0;
-          }
-          if (records.typeAt(record) !== RecordType.entry) continue;
-          entries.push({ index: records.indexAt(record), data: records.dataAt(record) });
+    using reader = new SegmentReader(ports.disk, `${directory}/${name}`, chunkBytes);
+    let at =
+      position?.sequence === sequence
+        ? position
+        : { sequence, offset: segmentHeaderBytes, checksum: reader.firstChecksum };
+    for (;;) {
+      const records = new VerifiedRecords();
+      const batch = reader.readBatch(at.offset, at.checksum, records);
+      if (batch.kind === "broken") return;
+      if (batch.kind === "end") break;
+      const entries: WalEntry[] = [];
+      let isReset = false;
+      for (let record = 0; record < records.length; record++) {
+        if (records.typeAt(record) === RecordType.reset) {
+          isReset = true;
+          entries.length = 0;
         }
-        yield { position: at, bytes: batch.end - at.offset, isReset, entries };
-        at = { sequence, offset: batch.end, checksum: batch.checksum };
+        if (records.typeAt(record) !== RecordType.entry) continue;
+        entries.push({ index: records.indexAt(record), data: records.dataAt(record) });
       }
-    } finally {
-      reader.close();
+      yield { position: at, bytes: batch.end - at.offset, isReset, entries };
+      at = { sequence, offset: batch.end, checksum: batch.checksum };
     }
   }
 }

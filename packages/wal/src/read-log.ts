@@ -141,38 +141,34 @@ type ReadSegment = Readonly<{
 }>;
 
 function readSegment(disk: Disk, path: string, name: Segment, options: { isLast: boolean }): ReadSegment {
-  const reader = new SegmentReader(disk, path);
-  try {
-    const { header } = reader;
-    if (header.sequence !== name.sequence || header.firstIndex !== name.firstIndex) {
-      throw reader.corrupt(0, "the segment has another segment's name");
+  using reader = new SegmentReader(disk, path);
+  const { header } = reader;
+  if (header.sequence !== name.sequence || header.firstIndex !== name.firstIndex) {
+    throw reader.corrupt(0, "the segment has another segment's name");
+  }
+  const records = new VerifiedRecords();
+  let durableOffset = 0;
+  let checksum = reader.firstChecksum;
+  let offset = segmentHeaderBytes;
+  let batchNumber = 0;
+  for (;;) {
+    const batch = reader.readBatch(offset, checksum, records);
+    if (batch.kind === "batch") {
+      ({ durableOffset } = batch.header);
+      ({ checksum, end: offset } = batch);
+      batchNumber = batch.header.number;
+      continue;
     }
-    const records = new VerifiedRecords();
-    let durableOffset = 0;
-    let checksum = reader.firstChecksum;
-    let offset = segmentHeaderBytes;
-    let batchNumber = 0;
-    for (;;) {
-      const batch = reader.readBatch(offset, checksum, records);
-      if (batch.kind === "batch") {
-        ({ durableOffset } = batch.header);
-        ({ checksum, end: offset } = batch);
-        batchNumber = batch.header.number;
-        continue;
-      }
-      // The first batch was synced before the segment was renamed into place, so it cannot be torn.
-      if (records.length === 0) throw reader.corrupt(offset, "the segment's first batch is missing or damaged");
-      if (!options.isLast && batch.kind === "broken") throw reader.corrupt(batch.at, batch.reason);
-      const torn = options.isLast ? tornTail(reader, offset, batch) : undefined;
-      const syncedChecksum = reader.checksumBefore(durableOffset);
-      const synced =
-        syncedChecksum === undefined
-          ? { offset: segmentHeaderBytes, checksum: reader.firstChecksum }
-          : { offset: durableOffset, checksum: syncedChecksum };
-      return { reader, records, tail: { salt: header.salt, offset, checksum, batchNumber }, synced, torn };
-    }
-  } finally {
-    reader.close();
+    // The first batch was synced before the segment was renamed into place, so it cannot be torn.
+    if (records.length === 0) throw reader.corrupt(offset, "the segment's first batch is missing or damaged");
+    if (!options.isLast && batch.kind === "broken") throw reader.corrupt(batch.at, batch.reason);
+    const torn = options.isLast ? tornTail(reader, offset, batch) : undefined;
+    const syncedChecksum = reader.checksumBefore(durableOffset);
+    const synced =
+      syncedChecksum === undefined
+        ? { offset: segmentHeaderBytes, checksum: reader.firstChecksum }
+        : { offset: durableOffset, checksum: syncedChecksum };
+    return { reader, records, tail: { salt: header.salt, offset, checksum, batchNumber }, synced, torn };
   }
 }
 

@@ -166,6 +166,10 @@ export class SegmentReader {
     this.#file.close();
   }
 
+  [Symbol.dispose](): void {
+    this.close();
+  }
+
   #endOrBroken(at: number, reason: string): ReadBatch {
     if (this.#lastNonZero(at) < at) return { kind: "end" };
     return { kind: "broken", at, reason, claimedEnd: undefined };

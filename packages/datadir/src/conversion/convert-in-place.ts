@@ -121,12 +121,8 @@ class InPlaceConversion {
 
   check(): void {
     this.#checkBackups();
-    const etcd = new StoppedEtcd(this.#target, { isMigration: true }, this.#ports);
-    try {
-      this.#checkSpace(etcd);
-    } finally {
-      etcd.close();
-    }
+    using etcd = new StoppedEtcd(this.#target, { isMigration: true }, this.#ports);
+    this.#checkSpace(etcd);
   }
 
   #checkSpace({ logBytes, database }: StoppedEtcd): void {

@@ -39,22 +39,18 @@ const firstMinorWithoutV2 = 6;
  */
 export function snapshotFromEtcd(snapshot: EtcdSnapshot): readonly MemberId[] {
   const { from, to, applied, cacheBytes } = snapshot;
-  const source = new BoltFileDatabase(from);
-  try {
-    source.check();
-    const meta = readMeta(source);
-    checkStorageVersion(meta, from);
-    // Up to 3.5, the file's applied index may lag, because entries that change no key do not update it.
-    if (!source.names.includes("key") || (meta.appliedIndex ?? 0) > applied.index) {
-      throw corrupt(from, `it is not a database as of entry ${applied.index}`);
-    }
-    const { membership, mislisted } = membershipIn(snapshot, membershipOf(source, from));
-    checkSpaceForConversion(source, dirname(to));
-    buildOwnDatabase(source, { from, to }, { applied, membership, cacheBytes, format: 1 });
-    return mislisted;
-  } finally {
-    source.close();
+  using source = new BoltFileDatabase(from);
+  source.check();
+  const meta = readMeta(source);
+  checkStorageVersion(meta, from);
+  // Up to 3.5, the file's applied index may lag, because entries that change no key do not update it.
+  if (!source.names.includes("key") || (meta.appliedIndex ?? 0) > applied.index) {
+    throw corrupt(from, `it is not a database as of entry ${applied.index}`);
   }
+  const { membership, mislisted } = membershipIn(snapshot, membershipOf(source, from));
+  checkSpaceForConversion(source, dirname(to));
+  buildOwnDatabase(source, { from, to }, { applied, membership, cacheBytes, format: 1 });
+  return mislisted;
 }
 
 /**

@@ -41,19 +41,15 @@ const keepsLastDeletionFrom: Readonly<Record<number, number>> = { 4: 34, 5: 16 }
 export function snapshotToEtcd({ from, to, release, mislistedLearners = [] }: QuorateSnapshot): Uint8Array {
   const { size } = statSync(from);
   checkFreeSpace(dirname(to), size * growthMax, () => size * usualGrowth);
-  const database = new QuorateDatabase(from);
-  try {
-    const clusterVersion = clusterVersionOf(database);
-    const clusterMinor = minorOf(clusterVersion) ?? minorOf(release) ?? 4;
-    const minor = Math.min(clusterMinor, minorOf(release) ?? clusterMinor);
-    writeFileSync(to, "", { flag: "wx", mode: 0o600 });
-    inheritOwner(to);
-    const listed = listingAsVoters(database, mislistedLearners);
-    writeEtcdFile(viewFor(listed, minor, keepsLastDeletion(release ?? `3.${minor}.0`)), to);
-    return v2StoreJson({ ...membershipOf(listed, from), clusterVersion });
-  } finally {
-    database.close();
-  }
+  using database = new QuorateDatabase(from);
+  const clusterVersion = clusterVersionOf(database);
+  const clusterMinor = minorOf(clusterVersion) ?? minorOf(release) ?? 4;
+  const minor = Math.min(clusterMinor, minorOf(release) ?? clusterMinor);
+  writeFileSync(to, "", { flag: "wx", mode: 0o600 });
+  inheritOwner(to);
+  const listed = listingAsVoters(database, mislistedLearners);
+  writeEtcdFile(viewFor(listed, minor, keepsLastDeletion(release ?? `3.${minor}.0`)), to);
+  return v2StoreJson({ ...membershipOf(listed, from), clusterVersion });
 }
 
 /** A view of the database whose member records show the learners `ids` as voters. */

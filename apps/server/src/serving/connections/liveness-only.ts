@@ -18,13 +18,12 @@ export function livenessOnly(): NonNullable<ListenerOptions["probes"]> {
 }
 
 /**
- * Chooses an error status, instead of REFUSED_STREAM, for the two clients that reliably retry a write only after a
- * status. Version 0.5 of `@quorate/client` treats a refused stream as an unknown outcome, and grpc-go retries it only
- * once and only up to 256 KiB.
+ * Chooses an error status, instead of REFUSED_STREAM, for etcd's Go client. It reliably retries a write only after a
+ * status, because grpc-go retries a refused stream only once and only up to 256 KiB.
  */
 function statusOfOtherCall(metadata: Metadata, path?: string): Status | undefined {
   const agent = metadata.get("user-agent") ?? "";
-  const clientRetries = agent.includes("grpc-node-js/") || (agent.includes("grpc-go/") && !streamPath.test(path ?? ""));
+  const clientRetries = agent.includes("grpc-go/") && !streamPath.test(path ?? "");
   if (!clientRetries || metadata.get("client-api-version") === undefined) return undefined;
   const { status, message } = publicError({ code: "server/try-another-member" });
   return { code: status, message };

@@ -3,16 +3,12 @@ import { Code, createListener, Metadata, systemPorts } from "@quorate/transport"
 import { expect, it, onTestFinished } from "vitest";
 import { livenessOnly } from "../../../src/serving/connections/liveness-only.js";
 
-it("refuses Quorate's client with the status that version 0.5 retries, and is then down for it", async () => {
+it("refuses a write of Quorate's client as one that has not run, and is then down for it", async () => {
   const listener = createListener({ probes: livenessOnly(), accepts: "http1Only" }, systemPorts());
   const { port } = await listener.listen({ host: "127.0.0.1", port: 0 });
   onTestFinished(() => listener.stop({ graceMs: 0 }));
   await using client = createClient({ endpoints: `127.0.0.1:${port}`, attemptsMax: 1 });
-  await expect(client.text.put("a", "1")).rejects.toMatchObject({
-    status: Code.Unavailable,
-    message: "there is no connection available",
-    mayHaveRun: false,
-  });
+  await expect(client.text.put("a", "1")).rejects.toMatchObject({ status: Code.Unavailable, mayHaveRun: false });
   await expect(client.text.put("a", "1")).rejects.toMatchObject({ code: "client/unreachable", mayHaveRun: false });
 });
 
@@ -28,7 +24,7 @@ it.each(["KV/Put", "KV/Txn", "KV/Range", "Watch/Watch"])(
 );
 
 it.each([
-  [{ "user-agent": "grpc-node-js/1.14.0" }, "KV/Put"],
+  [{ "user-agent": "grpc-node-js/1.14.0", "client-api-version": "3.7" }, "KV/Put"],
   [{ "user-agent": "grpc-go/1.71.0" }, "KV/Put"],
   [etcdGo, "KV/RangeStream"],
   [etcdGo, "Maintenance/Snapshot"],

@@ -169,7 +169,7 @@ export function openCore(
   const leaderLease = new LeaderLease({ raft, inputQueue, policy: state.compatibility }, options.raft, ports);
   const peerRequests = new PeerRequests();
   const otherMembers = new OtherMembers(state, ports);
-  const capabilities = new Capabilities({ member, otherMembers, peerRequests }, options, ports);
+  const capabilities = new Capabilities({ member, otherMembers }, ports);
   const voteDelay = new VoteDelay({ raft, inputQueue, peerRequests, capabilities }, options.raft, ports);
   const forwarded: ForwardedProposals = new ForwardedProposals(
     {

@@ -45,10 +45,11 @@ export type PeerReport = Readonly<{
 
 export type MemberReport = PeerReport & Readonly<{ name: string }>;
 
-/** Versions before 0.4 report no `epoch`. All later ones speak the same protocol as 0.6.0. */
+/** Versions before 0.4 report no `epoch`. All later ones speak the same protocol as 0.7.0. */
 export const isTooOld = (report: PeerReport): boolean => !("epoch" in report);
 
-export const upgradeAdvice = (name: string): string => `"${name}" runs a version before 0.6.0; upgrade through 0.6.0`;
+export const upgradeAdvice = (name: string): string =>
+  `"${name}" runs a version before 0.6.0; upgrade through 0.6.0 and 0.7.0`;
 
 /** The callbacks through which `Peers` delivers what it receives, and reads this member's state. */
 export type PeerHost = Readonly<{

@@ -15,7 +15,7 @@ it("names the upgrade path for a member of version 0.3 once, and adopts no state
     return { ports: { network: { ...network, receive } } };
   });
   await world.cluster.advance(10_000);
-  const message = expect.stringContaining('"c" runs a version before 0.6.0; upgrade through 0.6.0');
+  const message = expect.stringContaining('"c" runs a version before 0.6.0; upgrade through 0.6.0 and 0.7.0');
   for (const name of ["a", "b"])
     expect(world.get(name).warnings).toMatchObject([{ code: "replica/old-peer", message }]);
   const error = await world.failure(world.get("a").replica.adoptState("b"));

@@ -7,7 +7,7 @@ import { hangMs } from "./connection.js";
 const root = new URL("../../../", import.meta.url);
 
 /** The releases from which a member is upgraded, by commit, because a clone may have no tags. */
-export const releases = { "0.1.0": "ee92b513", "0.2.0": "a478c781", "0.6.0": "c2dd8d67" } as const;
+export const releases = { "0.1.0": "ee92b513", "0.2.0": "a478c781", "0.7.0": "cdb133d0" } as const;
 export type Release = keyof typeof releases;
 
 /** The etcd that PEER_ETCD names, or else one that is built with Go and kept. `etcdutl` must be beside it. */

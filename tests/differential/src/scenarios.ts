@@ -92,7 +92,7 @@ export const scenarios = {
   "bulk-cluster": { size: 3, keys: 60, valueBytesMax: 20_000, gap: 4, events: [bulk("new member", "bulk deletion")] },
   "upgrade-0.1.0": upgrade("0.1.0", 1),
   "upgrade-0.2.0": upgrade("0.2.0", 1),
-  "upgrade-0.6.0-cluster": upgrade("0.6.0", 3),
+  "upgrade-0.7.0-cluster": upgrade("0.7.0", 3),
   /** Long histories and long keys, across the revisions at which an encoding grows. */
   counters: {
     size: 1,

@@ -43,7 +43,7 @@ test("three members of this version", { skip }, (t) => {
   assert.ok(check(t, current).redirects > 0, "no member sent a client elsewhere");
 });
 
-test("beside a member of 0.6.0", { skip }, (t) => {
+test("beside a member of 0.7.0", { skip }, (t) => {
   const released = givenRelease ?? releasedBinary(oldestPeerCommit);
   if (released === undefined) t.skip("this clone does not have that release");
   else check(t, released);

@@ -1,4 +1,4 @@
-// Upgrades a cluster of @quorate/replica 0.6.0 member by member, on real files and ports, and takes it back.
+// Upgrades a cluster of @quorate/replica 0.7.0 member by member, on real files and ports, and takes it back.
 import assert from "node:assert/strict";
 import { execFileSync } from "node:child_process";
 import { existsSync, mkdtempSync, rmSync } from "node:fs";
@@ -109,4 +109,4 @@ await current.recoverReplica(optionsOf("c"));
 await open("c", current);
 await add("c", 1);
 await get("c").close();
-report("replicas upgrade from 0.6.0 and roll back");
+report("replicas upgrade from 0.7.0 and roll back");

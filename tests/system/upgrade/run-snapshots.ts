@@ -1,4 +1,4 @@
-// Sends snapshots between 0.6.0 and this version in both directions and both data formats, and takes a cluster to format 2.
+// Sends snapshots between 0.7.0 and this version in both directions and both data formats, and takes a cluster to format 2.
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { oldestPeerCommit, releasedBinaryOrSkip } from "@quorate/tests-chaos";
@@ -99,13 +99,13 @@ async function exchangeSnapshots(members: readonly MemberProcess[]): Promise<voi
   await assertEqualHashes(members);
 }
 
-test("snapshots in data format 2 go from 0.6.0 to this version, and back", async () => {
+test("snapshots in data format 2 go from 0.7.0 to this version, and back", async () => {
   await using cluster = await new Cluster({ size: 3, binary: released, flags }).launch();
   await awaitConversion(cluster.members);
   await exchangeSnapshots(cluster.members);
 });
 
-test("a cluster of 0.6.0 in data format 1", async (t) => {
+test("a cluster of 0.7.0 in data format 1", async (t) => {
   const environment = { ETCD_MAX_DATA_FORMAT: "1" };
   await using cluster = await new Cluster({ size: 3, binary: released, flags, environment }).launch();
   const { members } = cluster;
@@ -116,13 +116,12 @@ test("a cluster of 0.6.0 in data format 1", async (t) => {
     assert.deepEqual(await formatsOf(members), [1, 1, 1]);
   });
 
-  await t.test("is converted on both releases once no member has the limit, and a kill loses nothing", async () => {
+  await t.test("is converted on both releases once the limit is lifted, and a kill loses nothing", async () => {
     const hash = await assertEqualHashes(members);
     environment.ETCD_MAX_DATA_FORMAT = "2";
     for (const member of [second, third]) await restartAs(member, released);
-    // Members of 0.6.0 ask the upgraded one which format it accepts.
-    await until("0.6.0 to wait for m1", () => /keeps format 1.*"members":"m1"/.test(third.log), within);
-    assert.deepEqual(await formatsOf(members), [1, 1, 1]);
+    await awaitConversion([second, third]);
+    assert.deepEqual(await formatsOf(members), [1, 2, 2]);
     await restartAs(first, memberBinary());
     await first.waitForLog("upgraded the database to format 2");
     await first.stop("SIGKILL");

@@ -27,7 +27,7 @@ It fails if a member gives no report, because the list is then incomplete.`,
     const missing = sorted.filter(({ settings }) => settings.length === 0).map(({ memberName }) => memberName);
     context.print(formsOf(sorted, missing));
     if (missing.length === 0) return undefined;
-    const message = `the list is incomplete: no report from ${missing.join(", ")} (down, under repair, 0.6.0 or etcd)`;
+    const message = `the list is incomplete: no report from ${missing.join(", ")} (down, under repair or etcd)`;
     throw new CommandFailure(ExitCode.Error, sanitizeForTerminal(message));
   },
 });

@@ -54,7 +54,7 @@ export {
   toleratesFailure,
   type Voters,
 } from "./quorum.js";
-export { canClaim, newestRecord, reportedWitness, supportsWitness } from "./reported-witness.js";
+export { canClaim, newestRecord, reportedWitness } from "./reported-witness.js";
 export { Requesters } from "./requesters.js";
 export { ResponseHeaders } from "./response-headers.js";
 export { type Route, routesOf, type Rpc, type RpcCall, type RpcResult, type Rpcs, unaryHandler } from "./rpc.js";

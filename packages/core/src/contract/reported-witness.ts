@@ -4,7 +4,7 @@ import type { MemberCondition, WitnessCondition, WitnessRecord } from "@quorate/
 type Members = readonly MemberCondition[];
 
 /** The report of an etcd member, of one that did not respond and of one under repair has neither of these fields. */
-export function supportsWitness({ witness, resources }: MemberCondition): boolean {
+function supportsWitness({ witness, resources }: MemberCondition): boolean {
   return witness !== undefined || resources !== undefined;
 }
 

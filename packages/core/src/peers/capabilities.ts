@@ -1,43 +1,27 @@
 import type { MemberId, PeerNetwork } from "@quorate/common";
-import type { StoreOptions } from "../contract/core-options.js";
 import type { OtherMembers } from "./other-members.js";
-import { PeerRequestKind, type PeerRequests } from "./peer-requests.js";
 
 export type Support = "yes" | "no" | "unknown";
 
 /** The support of the whole cluster. It is "no" if any member lacks the capability, and "yes" if both lists are empty. */
 export type ClusterSupport = Readonly<{ support: Support; lacking: readonly MemberId[]; unknown: readonly MemberId[] }>;
 
-type Options = Readonly<{ store: Pick<StoreOptions, "dataFormatMax"> }>;
-
 /**
  * All capabilities, each described for a member that has it. Their names are part of the peer protocol, so never rename
- * or reuse one. Release 0.6.0 looks for each.
+ * or reuse one. Retired names are "large-deletions", "data-format-2" and "witness-read-back".
  */
 const names = [
   /** It states the length of its leader lease. */
   "leader-lease",
   /** It reports its load for `quoratectl top`. */
   "load-reports",
-  /** It applies a deletion of any size within its memory. */
-  "large-deletions",
-  /** It accepts a database in format 2. */
-  "data-format-2",
   /** It applies the addition and removal of a witness, and can claim there the right to continue alone. */
   "witness",
-  /** It reads an object at the witness when its peer asks for that. */
-  "witness-read-back",
 ] as const;
 
 export type Capability = (typeof names)[number];
 
-const emptyPayload = new Uint8Array(0);
-
-type Dependencies = Readonly<{
-  member: MemberId;
-  otherMembers: Pick<OtherMembers, "ids">;
-  peerRequests: Pick<PeerRequests, "register">;
-}>;
+type Dependencies = Readonly<{ member: MemberId; otherMembers: Pick<OtherMembers, "ids"> }>;
 type Network = Pick<PeerNetwork, "status">;
 
 /**
@@ -47,16 +31,13 @@ type Network = Pick<PeerNetwork, "status">;
  */
 export class Capabilities {
   /** What this member declares. */
-  readonly own: readonly Capability[];
+  readonly own: readonly Capability[] = names;
   readonly #dependencies: Dependencies;
   readonly #network: Network | undefined;
 
-  constructor(dependencies: Dependencies, options: Options, ports: Readonly<{ network?: Network | undefined }>) {
+  constructor(dependencies: Dependencies, ports: Readonly<{ network?: Network | undefined }>) {
     this.#dependencies = dependencies;
     this.#network = ports.network;
-    this.own = names.filter((name) => name !== "data-format-2" || options.store.dataFormatMax !== 1);
-    // Before a large deletion, release 0.6.0 asks this of a member whose declaration it has not received yet.
-    dependencies.peerRequests.register(PeerRequestKind.largeEntries, () => Promise.resolve(emptyPayload));
   }
 
   /** Whether the process that is connected now supports something. Without a connection that is unknown. */

@@ -20,8 +20,8 @@ const formatVersion = 1;
 const sectionKind = { own: 0, forwarded: 1, traces: 2, inTerm: 3, checked: 4, returned: 5 } as const;
 const incarnationBytes = 6;
 /**
- * The lowest incarnation number. Release 0.6.0 sends the sections from `inTerm` on only to a member with at least this
- * one.
+ * The lowest incarnation number. Release 0.6.0, which `OldPeers` admits for a moment, sends the sections from `inTerm`
+ * on only to a member with at least this one.
  */
 export const extendedProtocolIncarnationMin = 3 * 2 ** 46;
 const incarnationOffset = 1;
@@ -88,7 +88,7 @@ export function encodeBoundSectionHeader(
 }
 
 /**
- * A link report, which measures the network path to a peer, travels as a ReadIndex response of term 0. Release 0.6.0
+ * A link report, which measures the network path to a peer, travels as a ReadIndex response of term 0. Release 0.7.0
  * expects it in that form.
  */
 export function wrapReport(context: Uint8Array): RaftMessage {

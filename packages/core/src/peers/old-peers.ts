@@ -1,39 +1,60 @@
 import type { Clock, Logger, MemberId, PeerNetwork } from "@quorate/common";
+import { MemberCondition } from "@quorate/proto/internal";
+import { PeerRequestKind } from "./peer-requests.js";
 
-const logEveryMs = 10_000;
+/** The time between two log lines about a peer, and between two requests for its version. */
+const intervalMs = 10_000;
+
+/** Only 0.6.0 and 0.7.0 declare this capability. Their handshakes are equal, so such a peer is asked for its version. */
+const retiredCapability = "large-deletions";
 
 const advice =
-  "Upgrade every member to 0.6.0 first, and then to this release. Until then, run this member with 0.6.0 or with its previous release.";
+  "Upgrade every member to 0.7.0 first, and then to this release. Until then, run this member with its previous release.";
+
+/** Whether a member with this build version is too old to run beside this release. 0.1.0 reports no version. */
+export const isUnsupportedRelease = (version: string): boolean => /^(0\.[0-6]\.|$)/.test(version);
+
+/** One run of a peer's process. `isOld` is undefined until its release is known. */
+type Run = { readonly incarnation: number; isOld?: boolean; askedAtMs: number; loggedAtMs: number };
+
+type Network = Pick<PeerNetwork, "status" | "ask">;
 
 /**
- * Keeps this member from replicating with members of releases before 0.6.0. These send Raft messages without having
- * declared a capability at the handshake. A member that is repairing its data declares none either, but sends no Raft
- * messages. This member keeps running, because otherwise one forgotten machine could stop an upgraded cluster.
+ * Keeps this member from replicating with members of releases before 0.7.0. Those before 0.6.0 send Raft messages
+ * without having declared a capability. A member that is repairing its data declares none either, but sends no Raft
+ * messages. A member of 0.6.0 is admitted until it has reported its version, so that one of 0.7.0 need not wait.
+ * This member keeps running, because otherwise one forgotten machine could stop an upgraded cluster.
  */
 export class OldPeers {
-  readonly #network: Pick<PeerNetwork, "status">;
+  readonly #network: Network;
   readonly #ports: Readonly<{ clock: Clock; logger: Logger }>;
-  /** When each old peer was last reported. */
-  readonly #loggedAtMs = new Map<MemberId, number>();
+  readonly #runs = new Map<MemberId, Run>();
 
-  constructor(network: Pick<PeerNetwork, "status">, ports: Readonly<{ clock: Clock; logger: Logger }>) {
+  constructor(network: Network, ports: Readonly<{ clock: Clock; logger: Logger }>) {
     this.#network = network;
     this.#ports = ports;
   }
 
-  /**
-   * Checks the sender of a Raft message, until one from this run of its process has been accepted. @returns false for
-   * an old peer.
-   */
-  admits(from: MemberId): boolean {
-    if (!this.#declaresNothing(from)) {
-      this.#loggedAtMs.delete(from);
+  /** Checks the sender of a batch of Raft messages. @returns false for an old peer. */
+  admits(from: MemberId, incarnation: number): boolean {
+    let run = this.#runs.get(from);
+    if (run?.incarnation !== incarnation) {
+      run = { incarnation, askedAtMs: Number.NEGATIVE_INFINITY, loggedAtMs: Number.NEGATIVE_INFINITY };
+      this.#runs.set(from, run);
+    }
+    if (run.isOld === false) return true;
+    const nowMs = this.#ports.clock.monotonicMs();
+    const declared = this.#network.status(from)?.capabilities;
+    // An empty declaration is not remembered, because it may be that of a repair which has just ended.
+    if (run.isOld === undefined && declared?.length !== 0) {
+      run.loggedAtMs = Number.NEGATIVE_INFINITY;
+      if (declared?.includes(retiredCapability) === false) run.isOld = false;
+      else if (declared !== undefined && nowMs - run.askedAtMs >= intervalMs) void this.#askVersion(from, run, nowMs);
       return true;
     }
-    const nowMs = this.#ports.clock.monotonicMs();
-    if (nowMs - (this.#loggedAtMs.get(from) ?? Number.NEGATIVE_INFINITY) >= logEveryMs) {
-      this.#loggedAtMs.set(from, nowMs);
-      this.#ports.logger.error("rejected a peer that runs a release before 0.6.0; upgrade through 0.6.0", {
+    if (nowMs - run.loggedAtMs >= intervalMs) {
+      run.loggedAtMs = nowMs;
+      this.#ports.logger.error("rejected a peer that runs a release before 0.7.0; upgrade through 0.7.0", {
         "remote-peer-id": from.toString(16),
         advice,
       });
@@ -41,12 +62,21 @@ export class OldPeers {
     return false;
   }
 
-  /** Whether this peer has been rejected, and is still connected with that release. */
+  /** Whether this peer has been rejected recently. That expires, because an upgraded learner does not send first. */
   has(member: MemberId): boolean {
-    return this.#loggedAtMs.has(member) && this.#declaresNothing(member);
+    const run = this.#runs.get(member);
+    return run !== undefined && run.isOld !== false && this.#ports.clock.monotonicMs() - run.loggedAtMs < intervalMs;
   }
 
-  #declaresNothing(member: MemberId): boolean {
-    return this.#network.status(member)?.capabilities?.length === 0;
+  async #askVersion(member: MemberId, run: Run, nowMs: number): Promise<void> {
+    run.askedAtMs = nowMs;
+    try {
+      const request = Uint8Array.of(PeerRequestKind.condition);
+      const response = await this.#network.ask(member, request, { timeoutMs: intervalMs });
+      run.isOld = isUnsupportedRelease(MemberCondition.decode(response).version);
+    } catch (error) {
+      // A later batch repeats the request.
+      this.#ports.logger.debug("a peer did not report its version", { error: String(error) });
+    }
   }
 }

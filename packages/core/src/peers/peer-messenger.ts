@@ -20,7 +20,6 @@ import type { DirectRoute, RoutedNetwork } from "./direct-route.js";
 import { DuplicateFilter } from "./duplicate-filter.js";
 import type { LinkObserver, SendReport } from "./link-observer.js";
 import {
-  extendedProtocolIncarnationMin,
   decodeBatchMessages,
   decodeBatchHeader,
   type DecodedMessage,
@@ -28,6 +27,7 @@ import {
   encodeBatchHeader,
   encodeSectionHeader,
   encodeTraces,
+  extendedProtocolIncarnationMin,
   isMalformedBatchError,
   unwrapReport,
   wrapReport,
@@ -466,8 +466,8 @@ export class PeerMessenger implements PeerReceiver {
   #decodeBatch(from: MemberId, bytes: Uint8Array): readonly DecodedMessage[] {
     const { header, start } = decodeBatchHeader(bytes);
     const outbox = this.#outboxOf(from);
+    if (!this.#oldPeers.admits(from, header.incarnation)) return [];
     const { incarnation } = outbox.duplicateFilter;
-    if (header.incarnation !== incarnation && !this.#oldPeers.admits(from)) return [];
     const decoded = decodeBatchMessages(bytes, start, from);
     if (!outbox.duplicateFilter.accept(header.incarnation, header.number)) return [];
     if (header.incarnation !== incarnation) this.#dependencies.links?.restarted(from);

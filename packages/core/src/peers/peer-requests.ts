@@ -2,6 +2,7 @@ import type { MemberId } from "@quorate/common";
 
 /**
  * The kinds of request between members, outside Raft. The number is the first byte on the wire, so never change one.
+ * 14 and 16 are retired.
  */
 export const PeerRequestKind = {
   leaseRenew: 1,
@@ -19,9 +20,7 @@ export const PeerRequestKind = {
   migration: 11,
   leaderLease: 12,
   backup: 13,
-  largeEntries: 14,
   etcdFacts: 15,
-  dataFormat: 16,
   repairOffer: 17,
   repairCopy: 18,
   repairRequest: 19,

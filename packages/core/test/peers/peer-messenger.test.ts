@@ -1,9 +1,10 @@
 import type { Logger, LogIndex, MemberId, MessageUrgency, PeerNetwork, PeerReceiver, Term } from "@quorate/common";
 import { silentLogger } from "@quorate/common";
+import { MemberCondition } from "@quorate/proto/internal";
 import { type Entry, type Envelope, emptyConfState, type RaftInput, type RaftMessage } from "@quorate/raft";
 import { SimulatedClock, SimulatedRandom } from "@quorate/testkit";
-import { describe, expect, it } from "vitest";
-import { extendedProtocolIncarnationMin, decodeBatchHeader, encodeBatchHeader } from "../../src/peers/message-batch.js";
+import { assert, describe, expect, it, vi } from "vitest";
+import { decodeBatchHeader, encodeBatchHeader } from "../../src/peers/message-batch.js";
 import { PeerMessenger } from "../../src/peers/peer-messenger.js";
 import { PeerRequestKind, PeerRequests } from "../../src/peers/peer-requests.js";
 
@@ -18,6 +19,7 @@ function buildMail(
     seed?: number;
     voters?: number;
     declared?: () => string[];
+    version?: () => string;
     parts?: object;
   } = {},
 ) {
@@ -31,6 +33,7 @@ function buildMail(
       return options.isDown !== true;
     },
     status: () => ({ capabilities: options.declared?.() }),
+    ask: async () => MemberCondition.encode({ version: options.version?.() ?? "" }),
     receive: (next: PeerReceiver) => {
       receiver = next;
     },
@@ -86,28 +89,67 @@ const transfer: RaftMessage = { kind: "transfer", term: 1 as Term, transferee: 2
 const proposal: RaftMessage = { kind: "propose", entries: [{ kind: "normal", data: new Uint8Array([7]) }] };
 const fromOne = (to: MemberId, message: RaftMessage): Envelope => ({ from: one, to, message });
 
-it("exchanges no message with a release before 0.6.0, names the upgrade path, and resumes after the upgrade", async () => {
-  const errors: string[] = [];
-  const logger = { ...silentLogger, error: (message: string) => void errors.push(message) };
-  let declared: string[] = [];
-  const { mail, sent, pushed, clock } = buildMail(two, { logger, declared: () => declared });
-  const peer = buildMail(one);
-  const exchange = () => {
-    peer.mail.enqueue([fromOne(two, heartbeat)]);
-    peer.mail.flush();
-    deliver(mail, one, peer.sent.at(-1) as Sent);
-    mail.enqueue([{ from: two, to: one, message: heartbeat }]);
-    mail.flush();
-    return { stepped: pushed.flat().filter(({ kind }) => kind === "message").length, sent: sent.length };
-  };
-  exchange();
-  expect(exchange()).toEqual({ stepped: 0, sent: 0 });
-  expect(errors).toEqual([expect.stringContaining("upgrade through 0.6.0")]);
-  await clock.advance(10_000);
-  exchange();
-  expect(errors).toHaveLength(2);
-  declared = ["witness"];
-  expect(exchange()).toEqual({ stepped: 1, sent: 1 });
+describe("a peer of an earlier release", () => {
+  /** `exchange` sends a heartbeat in each direction, and returns how many messages have passed. */
+  function connect(options: { declared: () => string[]; version?: () => string }) {
+    const errors: string[] = [];
+    const logger = { ...silentLogger, error: (message: string) => void errors.push(message) };
+    const { mail, sent, pushed, clock } = buildMail(two, { logger, ...options });
+    const exchange = async (peer?: ReturnType<typeof buildMail>) => {
+      sent.length = pushed.length = 0;
+      peer?.mail.enqueue([fromOne(two, heartbeat)]);
+      peer?.mail.flush();
+      if (peer !== undefined) deliver(mail, one, peer.sent.at(-1) as Sent);
+      mail.enqueue([{ from: two, to: one, message: heartbeat }]);
+      mail.flush();
+      await clock.advance(1);
+      return { stepped: pushed.flat().filter(({ kind }) => kind === "message").length, sent: sent.length };
+    };
+    return { errors, clock, exchange };
+  }
+  const [none, both] = [0, 1].map((count) => ({ stepped: count, sent: count }));
+
+  it.each([
+    ["0.5.0", []],
+    ["0.6.0+c2dd8d67", ["large-deletions"]],
+  ])("is rejected with the upgrade path if it runs %s, and admitted after its upgrade", async (version, declared) => {
+    const { errors, clock, exchange } = connect({ declared: () => declared, version: () => version });
+    const peer = buildMail(one);
+    await exchange(peer);
+    expect([await exchange(peer), await exchange(peer)]).toEqual([none, none]);
+    expect(errors).toEqual([expect.stringContaining("upgrade through 0.7.0")]);
+    await clock.advance(10_000);
+    expect(await exchange(peer)).toEqual(none);
+    expect(errors).toHaveLength(2);
+
+    [version, declared] = ["0.7.0+cdb133d0", ["large-deletions"]];
+    await clock.advance(10_000);
+    expect(await exchange()).toEqual({ stepped: 0, sent: 1 });
+    const upgraded = buildMail(one, { seed: 9 });
+    expect([await exchange(upgraded), await exchange(upgraded)]).toEqual([both, both]);
+    expect(errors).toHaveLength(2);
+  });
+
+  it("is asked for its version again after a failure, and admitted meanwhile", async () => {
+    const version = vi.fn(() => "0.6.0").mockImplementationOnce(() => assert.fail("no response"));
+    const { clock, exchange } = connect({ declared: () => ["large-deletions"], version });
+    const peer = buildMail(one);
+    expect([await exchange(peer), await exchange(peer)]).toEqual([both, both]);
+    await clock.advance(10_000);
+    await exchange(peer);
+    expect(await exchange(peer)).toEqual(none);
+  });
+
+  it("is not confused with a member whose repair has just ended", async () => {
+    let declared: string[] = [];
+    const version = vi.fn(() => "");
+    const { exchange } = connect({ declared: () => declared, version });
+    const peer = buildMail(one);
+    await exchange(peer);
+    declared = ["witness"];
+    expect(await exchange(peer)).toEqual(both);
+    expect(version).not.toHaveBeenCalled();
+  });
 });
 
 it("chooses an incarnation number for which 0.6.0 binds its proposals to a term", () => {
@@ -123,7 +165,7 @@ describe("a request that was checked without a read index", () => {
 
   it.each([true, false])("is sent only to a leader whose incarnation is known: %s", (isSent) => {
     const { mail, sent } = buildMail(two, { parts: { forwarded: { bindChecked: () => true } } });
-    if (isSent) mail.message(one, encodeBatchHeader({ incarnation: extendedProtocolIncarnationMin, to: 0, number: 1 }));
+    if (isSent) mail.message(one, encodeBatchHeader({ incarnation: 1, to: 0, number: 1 }));
     expect(mail.forwardChecked(one, request, checkedAt)).toBe(isSent);
     mail.flush();
     expect(sent).toHaveLength(isSent ? 1 : 0);
@@ -131,7 +173,7 @@ describe("a request that was checked without a read index", () => {
 
   it("is not sent if its return would take much of the leader's memory", () => {
     const { mail } = buildMail(two, { parts: { forwarded: { bindChecked: () => true } } });
-    mail.message(one, encodeBatchHeader({ incarnation: extendedProtocolIncarnationMin, to: 0, number: 1 }));
+    mail.message(one, encodeBatchHeader({ incarnation: 1, to: 0, number: 1 }));
     const isSent = (bytes: number) => mail.forwardChecked(one, { ...request, data: new Uint8Array(bytes) }, checkedAt);
     expect([isSent(1024), isSent(1025)]).toEqual([true, false]);
   });
@@ -139,8 +181,7 @@ describe("a request that was checked without a read index", () => {
   it("is forgotten when the term of its return has ended", () => {
     const raft = { term: 1, confState: emptyConfState };
     const { mail, sent } = buildMail(one, { parts: { raft } });
-    const hear = (number: number) =>
-      mail.message(two, encodeBatchHeader({ incarnation: extendedProtocolIncarnationMin, to: 0, number }));
+    const hear = (number: number) => mail.message(two, encodeBatchHeader({ incarnation: 1, to: 0, number }));
     hear(1);
     mail.returnProposal(two, proposal as never);
     mail.flush();

@@ -23,7 +23,7 @@ export function findDifferentSettings(members: Members): Finding[] {
   });
 }
 
-/** Every member that measures its resources reports its quota, also one of release 0.6.0. */
+/** Every member that measures its resources reports its quota, in a field of its own. */
 function settingsOf({ settings, resources, quotaBytes }: MemberCondition): MemberCondition["settings"] {
   if (resources === undefined) return settings;
   return [{ name: "quota-backend-bytes", value: quotaBytes === 0n ? "unlimited" : String(quotaBytes) }, ...settings];

@@ -1,10 +1,9 @@
 import type { Logger } from "@quorate/common";
 import type { StoreOptions } from "@quorate/core/contract";
-import { PeerRequestKind, type PeerRequests } from "@quorate/core/peers";
 import type { MemberFiles } from "@quorate/datadir";
 import type { MemberState } from "@quorate/state-machine";
 
-type Dependencies = Readonly<{ state: MemberState; files: MemberFiles; peerRequests: PeerRequests }>;
+type Dependencies = Readonly<{ state: MemberState; files: MemberFiles }>;
 
 /** Upgrades this member's database from format 1 to format 2. Every supported release reads both. */
 export class FormatUpgrade {
@@ -24,11 +23,6 @@ export class FormatUpgrade {
     this.#accepted = store.dataFormatMax ?? 2;
     this.#logger = ports.logger;
     this.#isRecorded = dependencies.files.has("format");
-    // A member of release 0.6.0 upgrades its own database only after it has asked every member for two formats: the
-    // newest that it accepts, and the one that its database has.
-    dependencies.peerRequests.register(PeerRequestKind.dataFormat, async () =>
-      Uint8Array.of(this.#accepted, dependencies.state.mvcc.format),
-    );
   }
 
   /**
@@ -50,7 +44,7 @@ export class FormatUpgrade {
       });
   }
 
-  /** Writes the file `format`. After a rollback, 0.6.0 reads it to choose the format of a database that it rebuilds. */
+  /** Writes the file `format`. It tells a later start that this member has run, without opening the database. */
   #record(): void {
     if (this.#isRecorded) return;
     this.#isRecorded = true;

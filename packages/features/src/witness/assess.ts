@@ -3,7 +3,7 @@
 // a claim.
 import { formatGoDuration } from "@quorate/common/internal";
 import { type FindingKind, finding } from "@quorate/core/condition";
-import { canClaim, newestRecord, reportedWitness, supportsWitness } from "@quorate/core/contract";
+import { canClaim, newestRecord, reportedWitness } from "@quorate/core/contract";
 import { Finding_Severity as Severity, WitnessStatusResponse } from "@quorate/proto";
 import type { Finding, MemberCondition, WitnessRecord } from "@quorate/proto/internal";
 import { commandList } from "@quorate/proto/internal/advice";
@@ -61,7 +61,7 @@ function timeOf(record: WitnessRecord): string {
 
 /** What keeps a running voter from using the witness. */
 function findUnusable(voter: MemberCondition, id: string): Finding[] {
-  const { memberName: name, witness, version } = voter;
+  const { memberName: name, witness } = voter;
   if (isAbsent(voter)) return [];
   const wait = (until: string): Finding[] => {
     const sentence = `Member ${name} could not continue alone until it has ${until}.`;
@@ -71,10 +71,6 @@ function findUnusable(voter: MemberCondition, id: string): Finding[] {
     const sentence = `Member ${name} could not continue alone: it has stopped applying entries because its data is corrupt.`;
     const advice = `Keep its peer running, and run: ${commandList(`member repair ${voter.memberId.toString(16)}`)}.`;
     return findingAbout(voter, "witness-unusable", Severity.CRITICAL, sentence, advice);
-  }
-  if (!supportsWitness(voter)) {
-    const sentence = `Member ${name} could not continue alone: its release (${version || "unknown"}) does not support a witness.`;
-    return findingAbout(voter, "witness-unusable", Severity.WARNING, sentence, `Upgrade it. Then ${replaceAdvice}.`);
   }
   if (witness?.id !== id) {
     const sentence = `Member ${name} could not continue alone: it has not applied the addition of the witness.`;

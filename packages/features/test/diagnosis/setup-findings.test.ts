@@ -35,7 +35,7 @@ describe("the settings of members", () => {
     ]);
   });
 
-  it("include the quota of a member of 0.6.0, and not that of etcd", () => {
+  it("include the quota of a member that reports no settings, and not that of etcd", () => {
     expect(diagnose({ resources, quotaBytes: 100n }, { resources }, {})).toEqual([
       "different-settings: The members disagree on --quota-backend-bytes: 100 at member m1; unlimited at member m2.",
     ]);

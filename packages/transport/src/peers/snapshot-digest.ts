@@ -1,8 +1,8 @@
 import { crc32c } from "@quorate/common/internal/crc32c";
 
 /**
- * The header with which a sender announces a CRC-32C digest. Every sender sets it, because a receiver of release 0.6.0
- * would otherwise expect SHA-256.
+ * The header with which a sender announces a CRC-32C digest. Every sender sets it, because a receiver of release 0.7.0
+ * refuses a snapshot without it.
  */
 export const crcDigestHeader = ["quorate-snapshot-digest", "crc32c"] as const;
 

@@ -24,7 +24,7 @@ export class SnapshotReceivers {
   accept(from: MemberId, call: IncomingStream): void {
     // Senders announce their CRC-32C digest with this header.
     if (call.metadata.get(crcDigestHeader[0]) !== crcDigestHeader[1]) {
-      const message = "the sender runs a release before 0.6.0; upgrade through 0.6.0";
+      const message = "the sender runs a release before 0.6.0; upgrade through 0.6.0 and 0.7.0";
       return call.fail({ code: Code.FailedPrecondition, message });
     }
     const receiver = this.host.receiver();

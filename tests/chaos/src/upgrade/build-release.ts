@@ -7,8 +7,8 @@ import { skipSuite } from "@quorate/tests-harness";
 
 const root = fileURLToPath(new URL("../../../..", import.meta.url));
 
-/** Release 0.6.0, from which a running cluster upgrades and to which it can roll back. */
-export const oldestPeerCommit = "c2dd8d67";
+/** Release 0.7.0, from which a running cluster upgrades and to which it can roll back. */
+export const oldestPeerCommit = "cdb133d0";
 
 /**
  * The launcher of an earlier release: RELEASED_BINARY, or else a build of the commit. Suites that

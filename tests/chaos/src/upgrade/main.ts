@@ -1,5 +1,5 @@
 // Upgrades a cluster of a release to this checkout, member by member and under load.
-// The argument is the commit of the release; the default is 0.6.0.
+// The argument is the commit of the release; the default is 0.7.0.
 // With --rollback, the cluster grows from one member, and is also rolled back and upgraded again.
 import { parseArgs } from "node:util";
 import { createClient } from "@quorate/client";

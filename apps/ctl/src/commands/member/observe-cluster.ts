@@ -1,4 +1,4 @@
-// Collects what `judgeStop` needs. It uses only calls that 0.6.0 and etcd have, because it gates upgrades from them.
+// Collects what `judgeStop` needs. It uses only calls that 0.7.0 and etcd have, because it gates upgrades from them.
 import { ClientError, rpcs } from "@quorate/client";
 import { StatusCode } from "@quorate/client/internal";
 import type { DiagnoseResponse, Member } from "@quorate/proto";

@@ -1,5 +1,6 @@
 import { type Client, ClientError, type ErrorCode, type Membership, rpcs } from "@quorate/client";
 import type { ClusterId, MemberId } from "@quorate/common";
+import { isUnsupportedRelease } from "@quorate/core/peers";
 import { type ClusterView, TransientJoinError, type JoinEndpoint, JoinRefused } from "./join-ports.js";
 
 const needsRootAdvice =
@@ -64,12 +65,11 @@ export function clientEndpoint(client: Client): JoinEndpoint {
           if (error instanceof ClientError && error.code === "etcd/unimplemented") return { members: [] };
           throw error;
         });
-        // 0.1.0 reports no version.
-        const old = members.find(({ silent, version }) => !silent && /^(0\.[0-5]\.|$)/.test(version));
+        const old = members.find(({ silent, version }) => !silent && isUnsupportedRelease(version));
         if (old === undefined) return;
         throw new JoinRefused(
-          `member ${old.memberName} runs a release before 0.6.0`,
-          "Upgrade every member to 0.6.0 first, or join with the release that the other members run.",
+          `member ${old.memberName} runs a release before 0.7.0`,
+          "Upgrade every member to 0.7.0 first, or join with the release that the other members run.",
         );
       }),
     addLearner: (peerUrls) =>

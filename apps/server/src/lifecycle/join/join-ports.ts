@@ -15,7 +15,7 @@ export interface JoinEndpoint {
   isInContact(member: MemberId): Promise<boolean>;
   /** The running voters whose own connections to the member's peer URL are down, by name. */
   votersNotConnectedTo(member: MemberId): Promise<readonly string[]>;
-  /** @throws JoinRefused if a running member has a release before 0.6.0. */
+  /** @throws JoinRefused if a running member has a release before 0.7.0. */
   checkReleases(): Promise<void>;
   addLearner(peerUrls: readonly string[]): Promise<ClusterView & Readonly<{ member: MemberId }>>;
   remove(member: MemberId): Promise<void>;

@@ -1,5 +1,4 @@
 import { type MemberId, silentLogger } from "@quorate/common";
-import { PeerRequestKind } from "@quorate/core/peers";
 import { FormatUpgrade } from "@quorate/features/maintenance";
 import { describe, expect, it, onTestFinished, vi } from "vitest";
 import { ClusterHarness } from "../../support/cluster-harness.js";
@@ -19,7 +18,7 @@ describe("the data format", () => {
   it("is not upgraded before a migration from etcd is finished", () => {
     const upgradeFormat = vi.fn(async () => {});
     const state = { mvcc: { format: 1, upgradeFormat }, compatibility: { isMigrating: true } };
-    const dependencies = { state, files: { has: () => false }, peerRequests: { register() {} } };
+    const dependencies = { state, files: { has: () => false } };
     const upgrade = new FormatUpgrade(dependencies as never, { store: {} }, { logger: silentLogger });
     upgrade.check();
     expect(upgradeFormat).not.toHaveBeenCalled();
@@ -40,12 +39,6 @@ describe("the data format", () => {
     expect(formatsOf(harness, [first, second])).toEqual([2, 1]);
     expect(harness.member(first).state.mvcc.isConverted).toBe(true);
     expect(await harness.must(first, "KV/Range", { key: "a" })).toMatchObject({ kvs: [{ value: "pod".repeat(5000) }] });
-
-    // A member of 0.6.0 asks for the accepted and the present format.
-    const ask = (from: MemberId, to: MemberId) =>
-      harness.networks.get(from)?.ask(to, Uint8Array.of(PeerRequestKind.dataFormat), { timeoutMs: 1000 });
-    const responses = await harness.cluster.finished(Promise.all([ask(second, first), ask(first, second)]));
-    expect(responses.map((bytes) => [...(bytes ?? [])].join())).toEqual(["2,2", "1,1"]);
     await harness.dispose();
   });
 });

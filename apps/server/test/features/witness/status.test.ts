@@ -142,7 +142,6 @@ describe("assessWitness", () => {
   const unread = member(m1, { witness: WitnessCondition.create({ id: "w" }) });
 
   it.each([
-    ["its release (0.5.0) does not support", [using(m1), member(m2, { version: "0.5.0" })]],
     ["has not applied the addition", [using(m1), using(m2, { id: "former" })]],
     ["until it has read the witness", [unread, using(m2)]],
     ["until it has applied a membership change", [using(m1), using(m2, { obstacle: "pending-change" })]],

@@ -40,15 +40,15 @@ it("refuses a cluster of etcd members before it asks them whether its former mem
 });
 
 it.each([
-  { version: "0.5.0+80e4096a", silent: false, isRefused: true },
+  { version: "0.6.0+c2dd8d67", silent: false, isRefused: true },
   { version: "", silent: false, isRefused: true },
   { version: "", silent: true, isRefused: false },
-  { version: "0.6.0", silent: false, isRefused: false },
+  { version: "0.7.0", silent: false, isRefused: false },
   { version: "0.10.0", silent: false, isRefused: false },
-])("joins only members of 0.6.0 or later: %j", async ({ isRefused, ...member }) => {
+])("joins only members of 0.7.0 or later: %j", async ({ isRefused, ...member }) => {
   const client = { call: async () => ({ members: [{ memberName: "m2", ...member }] }) };
   const advice = await clientEndpoint(client as never)
     .checkReleases()
     .catch((error: JoinRefused) => error.advice);
-  expect(advice).toEqual(isRefused ? expect.stringContaining("Upgrade every member to 0.6.0 first") : undefined);
+  expect(advice).toEqual(isRefused ? expect.stringContaining("Upgrade every member to 0.7.0 first") : undefined);
 });

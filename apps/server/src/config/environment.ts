@@ -3,7 +3,7 @@ import type { GivenSettings } from "./parse-flags.js";
 import { nearestName } from "./nearest-name.js";
 import { strayCharacter } from "./stray-characters.js";
 import { type AcceptedName, acceptedNames, syntaxOf } from "./former-settings.js";
-import { findSwallowedSecret, withoutSecret, withoutSecretsInText } from "./secrets.js";
+import { findSwallowedSecret, quoteInvalidValue, withoutSecret } from "./secrets.js";
 
 /** Variables of a process, in their order. */
 export type Environment = Readonly<Record<string, string | undefined>>;
@@ -50,7 +50,7 @@ export function parseEnvironment(environment: Environment, flags: GivenSettings)
     const parsed = findSwallowedSecret(name, text) ?? syntaxOf(name).parse(text);
     if (parsed.kind === "invalid") {
       errors.unshift(
-        `invalid value ${JSON.stringify(withoutSecretsInText(text))} for ${variable}: ${parsed.reason}${strayCharacter(text)}`,
+        `invalid value ${quoteInvalidValue(name, text)} for ${variable}: ${parsed.reason}${strayCharacter(text)}`,
       );
       continue;
     }

@@ -2,7 +2,7 @@ import { strayCharacter } from "./stray-characters.js";
 import { nearestName } from "./nearest-name.js";
 import { type AcceptedName, acceptedNames, isFormerName, syntaxOf } from "./former-settings.js";
 import { ignoredFlags, settings } from "./settings.js";
-import { findSwallowedSecret, withoutSecretsInText } from "./secrets.js";
+import { findSwallowedSecret, quoteInvalidValue, withoutSecretsInText } from "./secrets.js";
 
 /** Values that were given, by setting. */
 export type GivenSettings = ReadonlyMap<AcceptedName, unknown>;
@@ -81,7 +81,7 @@ function parseFlagValue(
     given.set(name, parsed.value);
     return undefined;
   }
-  const shown = JSON.stringify(withoutSecretsInText(text));
+  const shown = quoteInvalidValue(name, text);
   const what = setting.isBoolean
     ? `invalid boolean value ${shown} for -${name}`
     : `invalid value ${shown} for flag -${name}`;

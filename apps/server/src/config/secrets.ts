@@ -27,7 +27,12 @@ export function findSwallowedSecret(name: string, value: string): { kind: "inval
 
 /** A text that could not be parsed, so that a secret in it may reach to its end. */
 export function withoutSecretsInText(text: string): string {
-  return withoutUserInfo(withoutNamedSecret(text)).replace(/(-user[= ][^:]*:).+/s, `$1${hidden}`);
+  return withoutUserInfo(withoutNamedSecret(text)).replace(/([-_]user[= ][^:]*:).+/is, `$1${hidden}`);
+}
+
+/** A setting's invalid value, in quotes, as an error may show it. */
+export function quoteInvalidValue(name: string, text: string): string {
+  return JSON.stringify(withoutSecret(name, withoutSecretsInText(text)));
 }
 
 function withoutNamedSecret(text: string): string {

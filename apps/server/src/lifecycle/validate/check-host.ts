@@ -10,7 +10,7 @@ import { checkBlockFile } from "../process/member-memory.js";
 import { identifyDataDirectory } from "../start/data-directory.js";
 import { checkJoin } from "./check-identity.js";
 import { checkListeners } from "./check-listeners.js";
-import { checkLogFiles } from "./check-paths.js";
+import { checkLogFiles, findOtherOwner } from "./check-paths.js";
 import { type RehearsalServices, rehearseStart } from "./rehearse-start.js";
 
 export type HostServices = RehearsalServices & Pick<ProcessContext, "journal">;
@@ -26,6 +26,11 @@ export async function checkHost(config: Config, services: HostServices): Promise
   const logger = { ...silentLogger, warn };
   if (config.bootstrap.forcesNewCluster)
     warn("--force-new-cluster is set, which removes all other members from the cluster");
+  const owner = findOtherOwner(config);
+  if (owner !== undefined) {
+    const advice = `If the member runs as that user, repeat this command with sudo -u '#${owner}'`;
+    warn(`permissions were checked for root, but user ${owner} owns ${config.dataDir}`, { advice });
+  }
   const directory = identifyDataDirectory(config.dataDir);
   const tracing = await openTracing(config, logger);
   if (tracing !== undefined && !("kind" in tracing)) await tracing.shutdown();

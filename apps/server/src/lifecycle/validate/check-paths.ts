@@ -34,6 +34,12 @@ export function checkDirectories({ dataDir, walDir, tls, peerTls }: Config): Sta
   return error === undefined ? undefined : fatal(error);
 }
 
+/** Root may read every file, so its result does not hold for a member that runs as the owner of the data. */
+export function findOtherOwner({ dataDir }: Config): number | undefined {
+  const owner = process.geteuid?.() === 0 && existsSync(dataDir) ? statSync(dataDir).uid : 0;
+  return owner === 0 ? undefined : owner;
+}
+
 export function checkLogFiles({ log }: Config): StartFailure[] {
   if (log.outputs.includes("/dev/null")) return [];
   return log.outputs.flatMap((path) => {

@@ -1,4 +1,4 @@
-import { readdirSync } from "node:fs";
+import { chownSync, readdirSync } from "node:fs";
 import { MemberProcess } from "@quorate/tests-harness";
 import { expect, it } from "vitest";
 import { scratchDirectory } from "../process/scratch.js";
@@ -108,6 +108,9 @@ it.each([
 
 it.each([
   "--key-file=-----BEGIN PRIVATE KEY-----\nsesame",
+  "--discovery-user=root:sesame --discovery-token=a",
+  "--backup-url=s3://bucket?signature=sesame AWS_SESSION_TOKEN=a",
+  "--name=a ETCD_DISCOVERY_USER=root:sesame ETCD_DISCOVERY_TOKEN=a",
   "--name=a AWS_SECRET_ACCESS_KEY=sesame",
   "--discovery-endpoints=root:sesame@127.0.0.1:1",
   "--discovery-endpoints=http://root:sesame@127.0.0.1:1",
@@ -118,6 +121,19 @@ it.each([
   const { stdout, stderr } = await validate([`--data-dir=${scratchDirectory()}`, flag, ...token]);
   expect(stdout + stderr).toContain("***");
   expect(stdout + stderr).not.toContain("sesame");
+});
+
+it("hides the password of a variable that has swallowed another secret", async () => {
+  const { stderr } = await validate([], { ETCD_DISCOVERY_USER: "root:sesame\nETCD_DISCOVERY_TOKEN=a" });
+  expect(stderr).toContain('invalid value "root:***" for ETCD_DISCOVERY_USER: it includes the setting DISCOVERY_TOKEN');
+});
+
+it("tells root, and nobody else, that the owner of the data may have fewer permissions", async () => {
+  const directory = scratchDirectory();
+  const warns = async () => (await validate([`--data-dir=${directory}`])).stderr.includes("checked for root");
+  expect(await warns()).toBe(false);
+  chownSync(directory, process.getuid?.() || 4321, -1);
+  expect(await warns()).toBe(process.getuid?.() === 0);
 });
 
 it("runs beside the member, whose data makes the bootstrap settings irrelevant", async () => {

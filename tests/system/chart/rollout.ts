@@ -9,8 +9,13 @@ import { chart, needs } from "./helm.ts";
 
 /** A pod that is "running" is not ready. */
 type State = "ready" | "running" | "down";
-/** The API server sets `maxUnavailable` only with the feature gate MaxUnavailableStatefulSet. */
-type Case = Readonly<{ pods: readonly object[]; maxUnavailable?: number | string | undefined; replicas?: number }>;
+type Case = Readonly<{
+  pods: readonly object[];
+  /** The API server sets it only with the feature gate MaxUnavailableStatefulSet, but keeps it without. */
+  maxUnavailable?: number | string | undefined;
+  replicas?: number;
+  version?: string;
+}>;
 
 function podOf(state: State, container: object = {}) {
   const conditions = [{ type: "Ready", status: state === "ready" ? "True" : "False" }];
@@ -28,9 +33,9 @@ function objectionsTo(cases: readonly Case[]): string[] {
   const write = (name: string, text: string): void => writeFileSync(join(work.path, name), text);
   mkdirSync(join(work.path, "templates"));
   for (const name of ["Chart.yaml", "templates/_rollout.tpl"]) cpSync(join(chart, name), join(work.path, name));
-  const inputs = cases.map(({ pods, maxUnavailable, replicas = pods.length }) => {
+  const inputs = cases.map(({ pods, maxUnavailable, replicas = pods.length, version = "v1.37.0-gke.100" }) => {
     const set = { spec: { updateStrategy: { rollingUpdate: { partition: 0, maxUnavailable } } } };
-    return { name: "q", set, pods, replicas };
+    return { name: "q", set, pods, replicas, version };
   });
   write("values.yaml", JSON.stringify({ inputs }));
   write(
@@ -70,13 +75,16 @@ function everyState(count: number): State[][] {
   return everyState(count - 1).flatMap((rest) => (["ready", "running", "down"] as const).map((one) => [one, ...rest]));
 }
 
-for (const maxUnavailable of [undefined, 1]) {
-  const hasGate = maxUnavailable !== undefined;
-  const title = `exactly the harmful upgrades are refused ${hasGate ? "with" : "without"} MaxUnavailableStatefulSet`;
-  test(title, { skip: needs("helm") }, () => {
+for (const [when, cluster, possibleGates] of [
+  ["without MaxUnavailableStatefulSet", {}, [false]],
+  ["with MaxUnavailableStatefulSet", { maxUnavailable: 1 }, [true]],
+  ["if maxUnavailable may be left over from 1.35", { maxUnavailable: 1, version: "v1.36.2-eks-1a2b3c" }, [false, true]],
+] as const) {
+  test(`exactly the harmful upgrades are refused ${when}`, { skip: needs("helm") }, () => {
     const all = [...everyState(3), ...everyState(5)];
-    const objections = objectionsTo(all.map((states) => ({ pods: podsOf(...states), maxUnavailable })));
-    const wrong = all.filter((states, at) => (objections[at] !== "") !== isHarmful(states, hasGate));
+    const objections = objectionsTo(all.map((states) => ({ pods: podsOf(...states), ...cluster })));
+    const mayHarm = (states: State[]) => possibleGates.some((hasGate) => isHarmful(states, hasGate));
+    const wrong = all.filter((states, at) => (objections[at] !== "") !== mayHarm(states));
     assert.deepEqual(wrong, []);
   });
 }

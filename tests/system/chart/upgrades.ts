@@ -21,7 +21,7 @@ export async function checkUpgrades(env: Record<string, string>, enter: (pod: st
   const podIds = () => kubectl("get", "pods", "-o", "jsonpath={.items[*].metadata.uid}");
   async function takeDown(pod: string): Promise<void> {
     await kubectl("set", "image", `pod/${pod}`, `quorate=${missingImage}`);
-    await kubectl("wait", "--for=condition=Ready=false", `pod/${pod}`, "--timeout=2m");
+    await kubectl("wait", "--for=jsonpath={.status.containerStatuses[0].started}=false", `pod/${pod}`, "--timeout=2m");
   }
 
   await helm("uninstall", "quorate");
@@ -46,18 +46,18 @@ export async function checkUpgrades(env: Record<string, string>, enter: (pod: st
   await assert.rejects(upgrade("replicas=1"), /quorate-1 is still a member/);
   await assert.rejects(upgrade("tls.peerSecret=peers"), /changes the members' peer URLs from http:.* to https:/);
 
-  await takeDown("quorate-0");
-  await eventually(() => ctl("put", "one", "down"));
-  await kubectl("wait", "--for=condition=Ready", "pod/quorate-1", "pod/quorate-2", "--timeout=2m");
-  const rejection = /would cost the quorum.*not ready: quorate-0\..*skipQuorumCheckForRevision=3/;
+  // With or without MaxUnavailableStatefulSet, this upgrade would restart the survivor of a lost quorum.
+  await Promise.all([takeDown("quorate-0"), takeDown("quorate-1")]);
+  await kubectl("wait", "--for=condition=Ready=false", "pod/quorate-2", "--timeout=2m");
+  const rejection = /(restarting quorate-2 would stop a member|still run: quorate-2\.).*skipQuorumCheckForRevision=3/;
   await assert.rejects(upgrade("podLabels.round=one"), rejection);
   await upgrade("skipQuorumCheckForRevision=3");
   await assert.rejects(upgrade("podLabels.round=one"), /skipQuorumCheckForRevision=4/);
   assert.equal(await podIds(), before);
-  await kubectl("delete", "pod", "quorate-0");
-  await eventually(() => kubectl("wait", "--for=condition=Ready", "pod/quorate-0"));
+  await kubectl("delete", "pod", "quorate-0", "quorate-1");
+  await eventually(() => kubectl("wait", "--for=condition=Ready", "pod/quorate-0", "pod/quorate-1", "pod/quorate-2"));
 
-  // The highest pod is replaced first, so this upgrade is safe, and repairs it.
+  // In both orders this pod is replaced first, so the upgrade is safe, and repairs it.
   await takeDown("quorate-2");
   await kubectl("create", "secret", "generic", "root", "--from-literal=password=secret");
   await upgrade("podLabels.round=two", "auth.enabled=true,auth.rootSecret=root");

@@ -1,6 +1,7 @@
 {{/*
 Says why replacing or dropping the pods would put the quorum at risk, or nothing. It takes the StatefulSet as `set`, its
-`name`, its `pods` by ordinal (an empty one for each that is missing), and the new number of `replicas`.
+`name`, its `pods` by ordinal (an empty one for each that is missing), the new number of `replicas`, and the `version`
+of Kubernetes.
 
 Under the Parallel policy, Kubernetes replaces pods in one of two orders:
 - Without the feature gate MaxUnavailableStatefulSet, it goes down from the highest pod, and waits until each is ready
@@ -8,12 +9,16 @@ Under the Parallel policy, Kubernetes replaces pods in one of two orders:
 - With the gate, which is on by default from 1.37, it replaces all unready pods at once. It replaces a ready pod only
   while fewer than maxUnavailable are unready. The API server then fills in that field, which reveals the gate.
 
+The field stays when the gate is turned off, as it was by an upgrade from 1.35.3 to 1.35.4 or 1.36. Before 1.37, a
+StatefulSet that has the field must therefore be safe in both orders.
+
 An unready pod may still run: its member may vote despite a full disk, or be the survivor of a lost quorum.
 */}}
 {{- define "quorate.rolloutRisk" -}}
 {{- $kept := min (len .pods) (int .replicas) }}
 {{- $quorum := add1 (div $kept 2) }}
 {{- $maxUnavailable := dig "spec" "updateStrategy" "rollingUpdate" "maxUnavailable" "" .set | toString }}
+{{- $mayLackGate := or (not $maxUnavailable) (semverCompare "<1.37.0-0" .version) }}
 {{- $risks := list }}
 {{- /* Both lists have only kept pods, and only those below the current one. */}}
 {{- $unready := list }}
@@ -44,7 +49,7 @@ An unready pod may still run: its member may vote despite a full disk, or be the
   {{- else }}
     {{- /* Higher pods are ready again before this one is replaced, so only the lower ones count. For a ready pod they must be ready, and for another they must run. */}}
     {{- $absent := sub (len $unready) ($isReady | ternary 0 (len $unreadyRunning)) }}
-    {{- if and (not $maxUnavailable) (or $isReady $isRunning) $absent (lt (sub $kept (add1 $absent)) $quorum) }}
+    {{- if and $mayLackGate (or $isReady $isRunning) $absent (lt (sub $kept (add1 $absent)) $quorum) }}
       {{- $harm := $isReady | ternary "would cost the quorum" "would stop a member that the quorum needs" }}
       {{- $risks = append $risks (printf "restarting %s %s, because these pods are not ready: %s. Repair them first." $podName $harm (join ", " $unready)) }}
     {{- end }}

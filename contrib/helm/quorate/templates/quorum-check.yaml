@@ -20,7 +20,7 @@ a rolling update nor scaling obeys the disruption budget.
 {{- range $ordinal := until $running }}
   {{- $pods = append $pods (lookup "v1" "Pod" $.Release.Namespace (printf "%s-%d" $name $ordinal)) }}
 {{- end }}
-{{- with include "quorate.rolloutRisk" (dict "name" $name "set" $set "pods" $pods "replicas" .Values.replicas) }}
+{{- with include "quorate.rolloutRisk" (dict "name" $name "set" $set "pods" $pods "replicas" .Values.replicas "version" .Capabilities.KubeVersion.Version) }}
   {{- fail (printf "%s %s" . $override) }}
 {{- end }}
 {{- end }}

@@ -9,27 +9,52 @@ const content: Tree = new Map(
 );
 const whole = writeTree(new Map([["6b6579", content]]), 1024).bytes;
 
+/** The hexadecimal keys and values of all buckets. */
+const entriesOf = (tree: Tree): string[] =>
+  [...tree].flatMap(([key, value]) => (value instanceof Map ? entriesOf(value) : `${key} ${value.toString("hex")}`));
+
+/**
+ * Only meta pages have a checksum, and a file without a freelist treats unreferenced pages as free. So a changed
+ * byte elsewhere can go unnoticed: it alters one entry, or cuts entries off if it is in a page's count or in the root.
+ */
+function possibleDamage(at: number): { changedMax: number; mayLoseEntries: boolean } {
+  const [page, isCount] = [Math.floor(at / 1024), at % 1024 === 10];
+  if (page < 2) return { changedMax: 0, mayLoseEntries: false };
+  return { changedMax: isCount ? 0 : 1, mayLoseEntries: isCount || page === whole.readUInt32LE(16 + 16) };
+}
+
 describe("a damaged file", () => {
-  it("is refused with a fault that names what is wrong, or is not damaged where it matters", async () => {
+  it("with one changed byte is refused, or read in key order with only the affected entries changed", async () => {
+    const original = new Set(entriesOf(content));
+    const outcomes = new Set<string>();
     await fc.assert(
       fc.property(fc.nat(whole.length - 1), fc.integer({ min: 1, max: 255 }), (at, change) => {
         const file = new MemoryFile(whole);
         file.bytes[at] = (file.bytes[at] as number) ^ change;
+        let root: Tree;
         try {
           checkPages(file);
-          readTree(new BoltDatabase(file).root);
+          root = readTree(new BoltDatabase(file).root);
         } catch (error) {
           expect(error).toBeInstanceOf(BoltError);
+          return void outcomes.add("refused");
         }
+        outcomes.add("read");
+        const entries = entriesOf(root);
+        const { changedMax, mayLoseEntries } = possibleDamage(at);
+        if (!mayLoseEntries) expect(entries.length).toBe(original.size);
+        expect(entries.join()).toBe(entries.toSorted().join());
+        expect(entries.filter((entry) => !original.has(entry)).length).toBeLessThanOrEqual(changedMax);
       }),
       { numRuns: 500 },
     );
+    expect(outcomes).toEqual(new Set(["read", "refused"]));
   });
 
   it("still opens with one of its two meta pages", () => {
     const file = new MemoryFile(whole);
     file.bytes.fill(0, 0, 1024);
-    expect(readTree(new BoltDatabase(file).root).size).toBe(1);
+    expect(readTree(new BoltDatabase(file).root)).toEqual(new Map([["6b6579", content]]));
   });
 
   it.each([

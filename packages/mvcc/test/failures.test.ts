@@ -80,12 +80,26 @@ describe("a store that cannot write", () => {
     await store.close();
   });
 
-  it("can be closed, and has the rest to do after its next start", async () => {
-    const { store } = begin();
+  it("can be closed, and reopens at its last flush, so that the later entries can be applied again", async () => {
+    const { store, fatal, path } = begin();
     const writes = breakWrites();
     put(store, "a", "1");
+    await store.flush();
+    const flushed = store.range({ range: everything });
     writes.with("SQLITE_FULL");
+    put(store, "b", "2");
+    const unflushed = store.range({ range: everything });
     await store.close();
+    expect(fatal).toEqual([]);
+
+    writes.with(undefined);
+    const again = openMvcc({ path, storeThread: false }, buildPorts());
+    const contents = ({ revision, records }: typeof flushed) => [revision, records.map((one) => Buffer.from(one))];
+    expect([again.applied.index, contents(again.range({ range: everything }))]).toEqual([1, contents(flushed)]);
+    put(again, "b", "2");
+    await again.flush();
+    expect([again.flushed.index, contents(again.range({ range: everything }))]).toEqual([2, contents(unflushed)]);
+    await again.close();
   });
 
   it.each([

@@ -29,7 +29,7 @@ describe("CommitIndexWriter", () => {
     expect(written).toEqual([7]);
   });
 
-  it("has it go along with an entry, and then writes nothing", async () => {
+  it("writes nothing more once an entry's write has included the commit index", async () => {
     const { record, written, clock } = buildRecord();
     record.postpone(state(5));
     expect(record.takePending(undefined)).toEqual(state(5));
@@ -40,7 +40,7 @@ describe("CommitIndexWriter", () => {
     expect(written).toEqual([]);
   });
 
-  it("writes what waits when the member stops, and nothing after that", async () => {
+  it("writes a pending commit index when the member stops, and nothing after that", async () => {
     const { record, written, clock } = buildRecord();
     record.postpone(state(5));
     record.stop();
@@ -49,7 +49,7 @@ describe("CommitIndexWriter", () => {
     expect(written).toEqual([5]);
   });
 
-  it("writes nothing alone while entries follow each other, and the last index in its time", async () => {
+  it("makes no separate write while entries keep arriving, and writes the last index after its delay", async () => {
     const { record, written, clock } = buildRecord();
     for (let commit = 1; commit <= 30; commit++) {
       record.takePending(undefined);

@@ -31,8 +31,8 @@ function buildDriver() {
   return { promise, sent, sync: () => syncs.shift()?.() };
 }
 
-describe("a promise that has nothing to write", () => {
-  it("leaves when the writes before it are durable, and in its order", () => {
+describe("a message that must follow persistence, but has nothing to write", () => {
+  it("is sent in order, once the earlier writes are durable", () => {
     const { promise, sent, sync } = buildDriver();
     for (let i = 0; i < 5; i++) promise(i, { mustSync: i % 2 === 1 });
     expect(sent).toEqual([0]);

@@ -234,7 +234,11 @@ const first = Number(process.env.CLUSTER_SEED ?? 1);
 
 describe("a cluster in trouble", () => {
   for (let seed = first; seed < first + runs; seed++) {
-    it(`tells clients nothing that is not so (seed ${seed})`, () => runTroubles(seed, 600), 60_000);
+    it(
+      `gives responses that agree with real-time order and the stored history (seed ${seed})`,
+      () => runTroubles(seed, 600),
+      60_000,
+    );
     it(`ends no lease before its time, and every lease in the end (seed ${seed})`, () => runLeases(seed, 800), 60_000);
   }
 });

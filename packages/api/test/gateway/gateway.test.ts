@@ -80,7 +80,7 @@ describe("a unary method", () => {
     },
   );
 
-  it("says in HTTP's terms why it failed", () => {
+  it("reports a gRPC error with the matching HTTP status", () => {
     const { ask } = build();
     const rejected = ask(new FakeHttpCall("/v3/kv/put"), '{"key":"YQ=="}');
     expect([rejected.status, rejected.header("www-authenticate"), rejected.body]).toEqual([
@@ -95,7 +95,7 @@ describe("a unary method", () => {
     ]);
   });
 
-  it("takes an empty body for an empty message, and no bytes that are not UTF-8", () => {
+  it("treats an empty body as an empty message, and rejects invalid UTF-8", () => {
     const { gateway, ask } = build();
     expect(ask(new FakeHttpCall("/v3/kv/put"), " \n").body).toBe('{"code":3,"message":"no key"}');
     const broken = new FakeHttpCall("/v3/kv/put");
@@ -132,7 +132,7 @@ describe("headers", () => {
     ]);
   });
 
-  it("bring the token of a WebSocket as a subprotocol or a cookie", () => {
+  it("carry a WebSocket's token as a subprotocol or a cookie", () => {
     const { gateway, calls } = build();
     for (const headers of [{ "Sec-WebSocket-Protocol": "Bearer, t.1" }, { Cookie: "a=b; token=t.1" }])
       gateway.handle(new FakeHttpCall("/v3/lease/keepalive", headers, { isWebSocket: true }));
@@ -155,7 +155,7 @@ describe("headers", () => {
     expect(calls.map(({ deadlineMs }) => deadlineMs !== undefined)).toEqual([true, false, true]);
   });
 
-  it("say which pages may read the answer, when they are allowed to", () => {
+  it("get CORS headers in the response if their origin is allowed", () => {
     const { ask } = build({ corsOrigins: ["http://a:1"] });
     const from = (origin: string) =>
       ask(new FakeHttpCall("/v3/kv/put", { Origin: origin })).header("access-control-allow-origin");
@@ -163,7 +163,7 @@ describe("headers", () => {
   });
 });
 
-describe("a method of streams", () => {
+describe("a streaming method", () => {
   const path = "/v3/lease/keepalive";
 
   it("answers each message with a line as it comes, however the body is cut", () => {
@@ -189,7 +189,7 @@ describe("a method of streams", () => {
     expect([later.status, later.body.split("\n")[1]]).toEqual([200, '{"error":{"code":14,"message":"no leader"}}']);
   });
 
-  it("reads no further than the method does", () => {
+  it("stops reading the body while the handler is paused", () => {
     const { gateway, services } = build();
     let watch: StreamCall | undefined;
     let seen = 0;
@@ -208,7 +208,7 @@ describe("a method of streams", () => {
     expect([seen, call.wantsMore]).toEqual([3, true]);
   });
 
-  it("hears that the client has gone", () => {
+  it("is cancelled when the client disconnects", () => {
     const { gateway, services } = build();
     let cancelled = 0;
     services.serverStream("/etcdserverpb.Maintenance/Snapshot", (call) => call.onCancel(() => cancelled++));
@@ -219,8 +219,8 @@ describe("a method of streams", () => {
   });
 });
 
-describe("what is no call of a method", () => {
-  it("is left to the pages", () => {
+describe("a request that is not an RPC", () => {
+  it("is left to the other HTTP handlers", () => {
     const { gateway } = build({ hostWhitelist: ["localhost"] });
     const here = { host: "localhost" };
     expect(gateway.handle(new FakeHttpCall("/v3/nosuch", {}, here))).toBe(false);
@@ -233,14 +233,14 @@ describe("what is no call of a method", () => {
     expect(gateway.handle(new FakeHttpCall("/v3/kv/put", {}, { ...secure, commonName: "alice" }))).toBe(false);
   });
 
-  it("does not include a certificate whose name stands for no user", () => {
+  it("does not include a call whose certificate has a common name, if that names no user", () => {
     const { gateway, calls } = build({ authenticatesByCertificate: false });
     const call = new FakeHttpCall("/v3/lease/keepalive", {}, { isTls: true, commonName: "alice" });
     expect([gateway.upgrades(call.info), gateway.handle(call)]).toEqual([true, true]);
     expect(calls.map(({ peer }) => peer.commonName)).toEqual([undefined]);
   });
 
-  it("is told to a WebSocket in a message", () => {
+  it("gets its error in a message if it is a WebSocket", () => {
     const { gateway } = build();
     const call = new FakeHttpCall("/v3/nosuch", {}, { isWebSocket: true });
     expect([gateway.upgrades(call.info), gateway.handle(call), call.body]).toEqual([

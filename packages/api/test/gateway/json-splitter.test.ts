@@ -35,7 +35,7 @@ describe("JsonSplitter", () => {
     );
   });
 
-  it("holds no more than its bound, whatever comes", async () => {
+  it("buffers no more than its limit for any input", async () => {
     const noise = fc.array(fc.constantFrom("{", "}", "[", "]", '"', "\\", "a", " ", "{}"), { maxLength: 200 });
     await fc.assert(
       fc.property(noise, fc.array(fc.nat(), { maxLength: 6 }), (parts, cuts) => {

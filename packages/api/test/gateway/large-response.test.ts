@@ -49,7 +49,7 @@ const responses: readonly (readonly [string, fc.Arbitrary<Uint8Array>])[] = [
 ];
 
 describe("jsonSlices", () => {
-  it.each(responses)("makes the JSON of a whole answer of %s, wherever it is cut", async (path, arbitrary) => {
+  it.each(responses)("produces the JSON of a whole response of %s, wherever it is split", async (path, arbitrary) => {
     const route = routes.get(path) as Route;
     await fc.assert(
       fc.property(arbitrary, fc.integer({ min: 1, max: 100 }), (message, bytesMax) => {
@@ -62,7 +62,7 @@ describe("jsonSlices", () => {
 });
 
 describe("JsonStream", () => {
-  it.each(responses)("makes the JSON of an answer of %s that comes in pieces", async (path, arbitrary) => {
+  it.each(responses)("produces the JSON of a response of %s that arrives in chunks", async (path, arbitrary) => {
     const route = routes.get(path) as Route;
     const size = fc.integer({ min: 1, max: 100 });
     await fc.assert(
@@ -80,7 +80,7 @@ describe("JsonStream", () => {
 });
 
 describe("sendSlices", () => {
-  it("lets others have a turn between two pieces, and stops when the client has gone", () => {
+  it("yields to other work between chunks, and stops when the client disconnects", () => {
     const call = new FakeHttpCall("/v3/kv/range");
     const turns: (() => void)[] = [];
     sendSlices(call, new ChunkAssembler(call, { freeBytes: 0 }), ["a", "b", "c"][Symbol.iterator](), (run) =>

@@ -45,7 +45,7 @@ function statsOf(method: string, context: ToCore | undefined, response?: readonl
 }
 
 describe("logRequestStats", () => {
-  it("tells of a put without its value", () => {
+  it("logs a put without its value", () => {
     expect(statsOf("KV/Put", propose(EntryField.put, PutRequest, put), [new Uint8Array(26)])).toEqual({
       request: [1, 11],
       response: [0, 26],
@@ -53,7 +53,7 @@ describe("logRequestStats", () => {
     });
   });
 
-  it("counts the keys of a range whose last piece has been freed", () => {
+  it("counts the keys of a range whose last chunk has been freed", () => {
     const call = new FakeUnary("/etcdserverpb.KV/Range");
     const query = rangeQueryFromWire(range);
     call.context = { kind: "range", serial: 1, caller, query, serializable: true, trace: undefined };
@@ -66,7 +66,7 @@ describe("logRequestStats", () => {
     expect(lines).toMatchObject([{ "response count": 3000, "response size": 1003 }]);
   });
 
-  it("tells of a range what was asked, and how many keys there are", () => {
+  it("logs a range's request and its count of keys", () => {
     const request = RangeRequest.create({
       key: bytes("a"),
       rangeEnd: bytes("z"),
@@ -84,13 +84,13 @@ describe("logRequestStats", () => {
     });
   });
 
-  it("tells of a deletion how many keys it took", () => {
+  it("logs how many keys a deletion removed", () => {
     const request = propose(EntryField.deleteRange, DeleteRangeRequest, DeleteRangeRequest.create({ key: bytes("a") }));
     const response = DeleteRangeResponse.encode(DeleteRangeResponse.create({ deleted: 3n }));
     expect(statsOf("KV/DeleteRange", request, [response])).toMatchObject({ request: [0, 3], response: [3, 2] });
   });
 
-  it("tells of a transaction the side that was carried out, nested ones included", () => {
+  it("logs the executed branch of a transaction, including nested ones", () => {
     const inner = TxnRequest.create({ success: [{ request: { kind: "requestPut", value: put } }] });
     const request = TxnRequest.create({
       compare: [
@@ -133,7 +133,7 @@ describe("logRequestStats", () => {
     expect(String(content).length).toBeLessThan(40_000);
   });
 
-  it("counts nothing of other calls, and of calls that failed before they were asked", () => {
+  it("logs no sizes for other methods, or for calls that failed before reaching the core", () => {
     const nothing = { request: [-1, -1], response: [-1, -1], content: "" };
     expect(statsOf("Lease/LeaseGrant", propose(EntryField.leaseGrant, PutRequest, put), [new Uint8Array(9)])).toEqual(
       nothing,
@@ -141,7 +141,7 @@ describe("logRequestStats", () => {
     expect(statsOf("KV/Put", undefined)).toEqual(nothing);
   });
 
-  it("tells of a write that has failed", () => {
+  it("logs a failed write", () => {
     expect(statsOf("KV/Put", propose(EntryField.put, PutRequest, put))).toMatchObject({
       request: [1, 11],
       response: [0, 0],

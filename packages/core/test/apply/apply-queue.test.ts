@@ -43,7 +43,7 @@ function buildQueue(options: { costMs?: number; steps?: WaitingSteps<void> } = {
 }
 
 describe("ApplyQueue", () => {
-  it("applies a run at once and tells its end once", () => {
+  it("applies a batch of entries at once, and reports its end once", () => {
     const { queue, applied, runs } = buildQueue();
     queue.push(buildEntries(1, 100));
     expect(applied).toHaveLength(100);
@@ -51,7 +51,7 @@ describe("ApplyQueue", () => {
     expect(queue.backlog).toBe(0);
   });
 
-  it("lets others have the thread behind a slow run, and keeps the order", () => {
+  it("yields the thread after a slow batch, and keeps the order", () => {
     const { queue, turns, applied, runs } = buildQueue({ costMs: 1 });
     queue.push(buildEntries(1, 200));
     expect(applied).toHaveLength(16);
@@ -75,7 +75,7 @@ describe("ApplyQueue", () => {
     expect(runs).toEqual([1]);
   });
 
-  it("waits while the store's head is full", () => {
+  it("waits while the store's write buffer is full", () => {
     const { queue, waiting, applied, world } = buildQueue();
     world.room = 3;
     queue.push(buildEntries(1, 5));

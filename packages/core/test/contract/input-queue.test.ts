@@ -19,7 +19,7 @@ function buildInputQueue() {
 }
 
 describe("InputQueue", () => {
-  it("hands over at the end of a turn what came in it, in order", () => {
+  it("delivers the inputs of an event loop iteration at its end, in order", () => {
     const { inbox: inputQueue, turns, rounds, take } = buildInputQueue();
     inputQueue.open(take);
     inputQueue.push(tick);
@@ -29,7 +29,7 @@ describe("InputQueue", () => {
     expect(rounds).toEqual([["tick", "campaign", "tick"]]);
   });
 
-  it("keeps what comes before somebody takes it", () => {
+  it("buffers inputs until it is opened", () => {
     const { inbox: inputQueue, turns, rounds, take } = buildInputQueue();
     inputQueue.push(tick);
     for (const turn of turns.splice(0)) turn();
@@ -39,7 +39,7 @@ describe("InputQueue", () => {
     expect(rounds.flat()).toEqual(["tick", "campaign"]);
   });
 
-  it("steps at once when it is told to, what arrived before included", () => {
+  it("delivers at once on stepNow, including earlier inputs", () => {
     const { inbox: inputQueue, rounds, take } = buildInputQueue();
     inputQueue.open(take);
     inputQueue.push(tick);
@@ -47,7 +47,7 @@ describe("InputQueue", () => {
     expect(rounds).toEqual([["tick", "campaign"]]);
   });
 
-  it("gives the thread back when the work never ends, and goes on in the next turn", () => {
+  it("yields the thread if inputs keep arriving, and continues in the next iteration", () => {
     const { inbox: inputQueue, turns } = buildInputQueue();
     let rounds = 0;
     inputQueue.open(() => {
@@ -62,7 +62,7 @@ describe("InputQueue", () => {
     expect(rounds).toBe(2 * first);
   });
 
-  it("takes a hundred before the end of the turn where it may", () => {
+  it("delivers batches of a hundred inputs if early delivery is allowed", () => {
     for (const isEarly of [true, false]) {
       const { inbox: inputQueue, turns, rounds, take } = buildInputQueue();
       inputQueue.open(take, () => isEarly);
@@ -74,7 +74,7 @@ describe("InputQueue", () => {
     }
   });
 
-  it("takes nothing after it has stopped", () => {
+  it("delivers nothing after it has stopped", () => {
     const { inbox: inputQueue, turns, rounds, take } = buildInputQueue();
     inputQueue.open(take);
     inputQueue.push(tick);

@@ -15,7 +15,7 @@ function buildRequests() {
 }
 
 describe("PendingRequests", () => {
-  it("asks the part that works on a request, until it is answered", () => {
+  it("passes timeouts and pulls to a request's latest owner until the response is sent", () => {
     const { requests, sent, asked, owner } = buildRequests();
     requests.register(1, owner("gate"));
     requests.register(1, owner("ranges"));
@@ -28,7 +28,7 @@ describe("PendingRequests", () => {
     expect(sent).toEqual([{ kind: "reply", serial: 1, parts: [] }]);
   });
 
-  it("keeps a streamed answer until its last piece", () => {
+  it("keeps a streamed request registered until its last message", () => {
     const { requests, asked, owner } = buildRequests();
     requests.register(1, owner("streams"));
     requests.respondStreamMessage(1, [], { isLast: false });
@@ -46,7 +46,7 @@ describe("PendingRequests", () => {
     expect(asked).toEqual(["streams cancel 1"]);
   });
 
-  it("fails a request whose caller waits no longer when its part has nothing to say", () => {
+  it("fails a request that times out if its owner has no timeout handler", () => {
     const { requests, sent } = buildRequests();
     requests.register(1, {});
     expect([requests.timeOut(1, 7000), requests.timeOut(1, 7000)]).toEqual([true, false]);

@@ -79,14 +79,14 @@ function buildGate(seed = 1) {
 }
 
 describe("ReadIndexQueue", () => {
-  it("asks once for all reads of a turn", () => {
+  it("requests one ReadIndex for all reads of an event loop iteration", () => {
     const { gate, asked, turn } = buildGate();
     turn("a", "b", "c");
     expect(asked).toHaveLength(1);
     expect(gate.size).toBe(3);
   });
 
-  it("serves a read at once where nobody needs to be asked, unless entries are still to be applied", () => {
+  it("serves a read at once on a single voter, unless entries are still to be applied", () => {
     const { gate, raft, asked, ended, read, turn, apply, allow } = buildGate();
     apply(7);
     raft.singleVoterReadIndex = index(7);
@@ -100,7 +100,7 @@ describe("ReadIndexQueue", () => {
     expect([ended, gate.size]).toEqual([["a", "b"], 0]);
   });
 
-  it("serves nothing before the entries committed at the question are applied", () => {
+  it("serves no read before its read index is applied", () => {
     const { gate, ended, turn, apply, allow } = buildGate();
     apply(6);
     turn("a");
@@ -111,7 +111,7 @@ describe("ReadIndexQueue", () => {
     expect(gate.size).toBe(0);
   });
 
-  it("does not serve a later turn's reads by an earlier turn's answer", () => {
+  it("does not serve a later batch with an earlier batch's read index", () => {
     const { ended, turn, apply, allow } = buildGate();
     apply(9);
     turn("a");
@@ -144,7 +144,7 @@ describe("ReadIndexQueue", () => {
     expect(asked).toHaveLength(3);
   });
 
-  it("asks again when entries do not come that an answer has counted on, and takes the later answer", () => {
+  it("repeats the request if the entries up to a read index never arrive, and uses the later index", () => {
     const { clock, asked, ended, turn, apply, allow } = buildGate();
     apply(3);
     turn("a");
@@ -194,7 +194,7 @@ describe("ReadIndexQueue", () => {
     expect(warned).toEqual([]);
   });
 
-  it("refuses what waits when it stops", () => {
+  it("rejects waiting reads when it stops", () => {
     const { gate, ended, read, turn } = buildGate();
     turn("a");
     gate.wait(read("b"));
@@ -203,7 +203,7 @@ describe("ReadIndexQueue", () => {
     expect(gate.size).toBe(0);
   });
 
-  it("believes no answer that an earlier life of the member asked for", () => {
+  it("ignores responses to requests from before the member's restart", () => {
     const [earlier, later] = [buildGate(1), buildGate(2)];
     for (const { turn, apply } of [earlier, later]) {
       apply(9);
@@ -215,7 +215,7 @@ describe("ReadIndexQueue", () => {
     expect([later.ended, later.counted]).toEqual([["a"], ["slow"]]);
   });
 
-  it("refuses what the old leader has not answered, and keeps what only waits to be applied", () => {
+  it("rejects unconfirmed reads at a leader change, and keeps those that only wait for apply", () => {
     const { gate, ended, counted, read, turn, apply, allow } = buildGate();
     apply(4);
     turn("a");
@@ -248,7 +248,7 @@ describe("ReadIndexQueue", () => {
     expect([ended, gate.size, gate.find(0), gate.find(1999)?.serial]).toEqual([["0"], 1, undefined, 1999]);
   });
 
-  it("forgets a read that is taken back, and asks no more when none is left", () => {
+  it("forgets a removed read, and stops retrying when none is left", () => {
     const { gate, clock, asked, ended, read, turn, apply, allow } = buildGate();
     apply(1);
     const [b, c] = [read("b"), read("c")];
@@ -262,7 +262,7 @@ describe("ReadIndexQueue", () => {
     expect(asked).toHaveLength(2);
   });
 
-  it("gives a question its whole time, although an earlier one has set the timer", () => {
+  it("waits the full retry interval for a request, although an earlier one has set the timer", () => {
     const { clock, asked, turn, allow } = buildGate();
     turn("a");
     allow(0, 0);

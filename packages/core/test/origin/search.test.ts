@@ -72,7 +72,7 @@ describe("no reachable state joins two histories or keeps a member out", { timeo
   });
 });
 
-describe("the search finds the harm when", { timeout }, () => {
+describe("the search finds a violation when", { timeout }, () => {
   it.each(Object.entries(breaches))("%s", (_, { bounds, rules, harm }) => {
     expect(search(originModel(bounds, rules)).harm).toBe(harm);
   });

@@ -114,7 +114,7 @@ it("admits no leftover while a forced member adds a second one, or waits for its
   expect(verdicts(states, statesOf(forced, "17", "178"))).toEqual(["admit"]);
 });
 
-it("lets only strangers wait while a forced member replays its log", () => {
+it("delays only members of other clusters while a forced member replays its log", () => {
   const replaying = statesOf({ ...beginnings.forced, unstarted: undefined }, "12").slice(0, 1);
   const [, member, stranger] = statesOf({ generation: "a" }, "123") as [Callee, Callee, Callee];
   expect([verdicts(replaying, [member]), verdicts(replaying, [stranger])]).toEqual([["admit"], ["refuse-for-now"]]);
@@ -142,7 +142,7 @@ it.each<[string, string[] | undefined, boolean]>([
   ["a peer that has never started in its cluster", ["3"], false],
   ["any peer before its own first start", ["1", "2", "3"], true],
   ["nobody during its replay", undefined, false],
-])("hears of its removal from %s", (_, unstarted, isBelieved) => {
+])("learns of its removal from %s", (_, unstarted, isBelieved) => {
   expect(believesRemoval(1n, { kind: "log", unstarted }, 3n)).toBe(isBelieved);
 });
 

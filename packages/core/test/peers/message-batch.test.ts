@@ -43,7 +43,7 @@ function faultOf(frame: Uint8Array): string {
 }
 
 describe("a frame", () => {
-  it("brings head and messages, each from the member it began at, to the other side", () => {
+  it("carries its header and its messages, each with its original sender", () => {
     const other = 7n as MemberId;
     const frame = buildFrame([[heartbeat], [proposal, other], [heartbeat]]);
     expect(open(frame)).toEqual({
@@ -65,17 +65,17 @@ describe("a frame", () => {
     },
   );
 
-  it("brings the spans of entries beside their message", () => {
+  it("carries the trace contexts of entries with their message", () => {
     const span = { traceId: "ab".repeat(16), spanId: "cd".repeat(8), traceFlags: TraceFlags.SAMPLED };
     const frame = buildFrame([[proposal]], encodeTraces(new Map([[0, span]])));
     expect(open(frame).delivered[0]?.traces?.get(0)).toEqual({ ...span, isRemote: true });
   });
 
-  it("is refused when a member speaks in another's name of what only the leader or a voter may say", () => {
+  it("is rejected if it forwards a message that must come from its original sender", () => {
     expect(faultOf(buildFrame([[heartbeat, 7n as MemberId]]))).toContain("another member's name");
   });
 
-  it("is refused with a snapshot in it, traces of nothing, or a kind of another version", () => {
+  it("is rejected if it has a snapshot, traces without a message, or an unknown section", () => {
     const confState = { voters: [sender], votersOutgoing: [], learners: [], learnersNext: [], autoLeave: false };
     const snapshot = { index: 1 as LogIndex, term: 1 as Term, confState, data: new Uint8Array(0) };
     expect(faultOf(buildFrame([[{ kind: "snapshot", term: 1 as Term, snapshot }]]))).toContain("snapshot");
@@ -83,7 +83,7 @@ describe("a frame", () => {
     expect(faultOf(buildFrame([[heartbeat]], new Uint8Array([9, 0])))).toContain("unknown section");
   });
 
-  it("fails in a known way, whatever the bytes are", async () => {
+  it("fails only with a typed error for arbitrary bytes", async () => {
     const good = buildFrame([[heartbeat], [proposal, 7n as MemberId]]);
     const corrupt = fc.tuple(fc.nat(good.length - 1), fc.nat(255)).map(([at, byte]) => {
       const bytes = good.slice();

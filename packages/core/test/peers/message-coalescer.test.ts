@@ -27,7 +27,7 @@ function hurried(): MessageCoalescer {
 }
 
 describe("MessageCoalescer", () => {
-  it("tells the commit index at once while writes come one by one", () => {
+  it("sends the commit index at once while writes are infrequent", () => {
     const postponed = new MessageCoalescer();
     for (let index = 1; index < 10; index++) {
       expect(postponed.tryDelay(write(index), index * 10)).toBe(false);
@@ -35,7 +35,7 @@ describe("MessageCoalescer", () => {
     }
   });
 
-  it("has it wait for the next write while one follows the other, and drops it then", () => {
+  it("delays a commit notification during consecutive writes, and drops it at the next write", () => {
     const postponed = hurried();
     expect(postponed.tryDelay(commit(2), 1000)).toBe(true);
     expect(postponed.isEmpty).toBe(false);
@@ -43,7 +43,7 @@ describe("MessageCoalescer", () => {
     expect(postponed.isEmpty).toBe(true);
   });
 
-  it("gives it out when no write has come, and waits no more until they hurry again", () => {
+  it("releases the notification if no write follows, and delays none until writes are frequent again", () => {
     const postponed = hurried();
     expect(postponed.tryDelay(commit(2), 1000)).toBe(true);
     expect(postponed.expired()).toEqual([commit(2)]);
@@ -56,13 +56,13 @@ describe("MessageCoalescer", () => {
     { name: "as long as the last write took", tookMs: 3, waitsMs: 3 },
     { name: "a millisecond after a quicker one", tookMs: 0.2, waitsMs: 1 },
     { name: "five milliseconds after a slower one", tookMs: 40, waitsMs: 5 },
-  ])("has it wait $name", ({ tookMs, waitsMs }) => {
+  ])("delays a notification for $name", ({ tookMs, waitsMs }) => {
     const postponed = hurried();
     expect(postponed.tryDelay(commit(2), 1000 + tookMs)).toBe(true);
     expect(postponed.remainingMs(1000 + tookMs)).toBeCloseTo(waitsMs);
   });
 
-  it("lets no news wait longer because newer news has taken its place", () => {
+  it("keeps the deadline when a newer notification replaces a delayed one", () => {
     const postponed = hurried();
     expect(postponed.tryDelay(write(3), 1000)).toBe(false);
     const told = (committed: number): RaftMessage => ({ ...commit(3), commit: committed as LogIndex }) as RaftMessage;
@@ -70,7 +70,7 @@ describe("MessageCoalescer", () => {
     expect(postponed.remainingMs(1000.8)).toBeCloseTo(0.2);
   });
 
-  it("takes writes for hurried that follow within the time that the last one took", () => {
+  it("treats writes as consecutive if their gap is shorter than the last one's duration", () => {
     const postponed = new MessageCoalescer();
     const isWaiting = (index: number, leavesMs: number): boolean => {
       postponed.tryDelay(write(index), leavesMs);
@@ -81,7 +81,7 @@ describe("MessageCoalescer", () => {
     expect(isWaiting(3, 1015)).toBe(true);
   });
 
-  it("does not have a member wait that has passed on a write", () => {
+  it("does not delay the notification of a member that has forwarded a proposal", () => {
     const postponed = hurried();
     postponed.proposed(990);
     expect(postponed.tryDelay(commit(2), 1000)).toBe(false);
@@ -89,7 +89,7 @@ describe("MessageCoalescer", () => {
     expect(postponed.tryDelay(commit(3), 1200)).toBe(true);
   });
 
-  it("holds back nothing that finds out what the member has", () => {
+  it("does not delay an append that probes the follower's log", () => {
     const postponed = hurried();
     expect(postponed.tryDelay(commit(1), 1000)).toBe(false); // behind what was sent
     expect(postponed.tryDelay(commit(2, 2), 1000)).toBe(false); // another term

@@ -5,7 +5,7 @@ import { expect, it } from "vitest";
 import { OtherMembers } from "../../src/peers/other-members.js";
 import { PeerRequestKind } from "../../src/peers/peer-requests.js";
 
-it("leaves out members that are away, and those whose answers cannot be read", async () => {
+it("omits unreachable members, and those whose responses cannot be decoded", async () => {
   const [own, good, garbled, away] = [1n, 2n, 3n, 4n] as MemberId[];
   const list = () => [own, good, garbled, away].map((id) => ({ id, name: `m${id}` }));
   const state = { member: own, membership: { list, get: () => undefined } } as unknown as MemberState;

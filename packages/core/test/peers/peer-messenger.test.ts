@@ -217,7 +217,7 @@ describe("a request that was checked without a read index", () => {
 });
 
 describe("PeerMessenger", () => {
-  it("forgets the frames of a member that is gone, and of no other", () => {
+  it("forgets the frames of a removed member, and of no other", () => {
     const [{ mail, pushed }, sender] = [buildMail(one), buildMail(two)];
     sender.mail.enqueue([{ from: two, to: one, message: heartbeat }]);
     sender.mail.flush();
@@ -280,7 +280,7 @@ describe("PeerMessenger", () => {
     return { sent, clock, send, write };
   }
 
-  it("sends what waits for company with the next message, or a moment later without", async () => {
+  it("sends a delayed message with the next one, or alone after its delay", async () => {
     const { sent, clock, send, write } = busyLeader();
     expect(write(two, 2)).toEqual([1, 0]);
     expect(send(two, heartbeat)).toBe(2); // it is urgent, and has a frame of its own
@@ -290,7 +290,7 @@ describe("PeerMessenger", () => {
     expect(sent.map(({ to }) => to)).toEqual([three]);
   });
 
-  it("lets what began to wait later wait as long", async () => {
+  it("times the delay of each peer's message separately", async () => {
     const { sent, clock, write } = busyLeader();
     write(two, 2);
     await clock.advance(0.9);
@@ -302,7 +302,7 @@ describe("PeerMessenger", () => {
     expect(sent.map(({ to }) => to)).toEqual([two, three]);
   });
 
-  it("sends what a turn has for a member as one frame, and entries for all out of the same bytes", () => {
+  it("sends one frame for each peer and iteration, and shares the bytes of entries among peers", () => {
     const { mail, sent } = buildMail(one);
     mail.enqueue([fromOne(two, append), fromOne(three, append)]);
     mail.enqueue([fromOne(two, proposal)]);
@@ -314,7 +314,7 @@ describe("PeerMessenger", () => {
     expect(shared?.map((part) => part.length > 2000)).toEqual([true]);
   });
 
-  it("sends what is urgent in a frame of its own, which may overtake the other", () => {
+  it("sends urgent messages in a separate frame, which may overtake the other", () => {
     const [a, b] = [buildMail(one), buildMail(two)];
     a.mail.enqueue([fromOne(two, append), fromOne(two, heartbeat)]);
     a.mail.flush();
@@ -323,7 +323,7 @@ describe("PeerMessenger", () => {
     expect(b.pushed.flat()).toMatchObject([{ message: append }, { message: heartbeat }]);
   });
 
-  it("hands what came together on together, and keeps nothing of a lent buffer", () => {
+  it("delivers the messages of a frame together, and keeps no reference to a borrowed buffer", () => {
     const [a, b] = [buildMail(one), buildMail(two)];
     a.mail.enqueue([fromOne(two, append), fromOne(two, transfer)]);
     a.mail.flush();
@@ -336,7 +336,7 @@ describe("PeerMessenger", () => {
     ]);
   });
 
-  it("takes no frame twice, and no proposal meant for an earlier life", () => {
+  it("drops duplicate frames, and proposals for an earlier incarnation", () => {
     const [a, b] = [buildMail(one), buildMail(two)];
     const exchange = (from: typeof a, to: typeof b, ids: [MemberId, MemberId], message: RaftMessage): void => {
       from.mail.enqueue([{ from: ids[0], to: ids[1], message }]);
@@ -353,7 +353,7 @@ describe("PeerMessenger", () => {
     expect(restarted.pushed).toEqual([]);
   });
 
-  it("passes on whom a forwarded message began at", () => {
+  it("preserves the original sender of a forwarded message", () => {
     const [a, b] = [buildMail(two), buildMail(three)];
     a.mail.enqueue([{ from: one, to: three, message: { kind: "read-index", context: new Uint8Array([1]) } }]);
     a.mail.flush();
@@ -361,7 +361,7 @@ describe("PeerMessenger", () => {
     expect(b.pushed.flat()).toMatchObject([{ kind: "message", from: one }]);
   });
 
-  it("says that a member is out of reach when a frame could not leave, or its link is lost", () => {
+  it("reports a peer as unreachable when a frame cannot be sent, or its link is lost", () => {
     const { mail, pushed } = buildMail(one, { isDown: true });
     mail.enqueue([fromOne(two, heartbeat)]);
     mail.flush();
@@ -372,7 +372,7 @@ describe("PeerMessenger", () => {
     ]);
   });
 
-  it("gives back proposals that could not leave, once, and no others", () => {
+  it("returns only proposals that could not be sent, and each once", () => {
     const down = buildMail(one, { isDown: true });
     down.mail.enqueue([fromOne(two, heartbeat), { from: three, to: two, message: proposal }]);
     down.mail.flush();
@@ -385,7 +385,7 @@ describe("PeerMessenger", () => {
     expect(up.unsent).toEqual([]);
   });
 
-  it("drops what it cannot read, counts it, and does not fill the log with it", async () => {
+  it("drops and counts malformed frames, without flooding the log", async () => {
     const lines: string[] = [];
     const logger = { ...silentLogger, warn: (message: string) => lines.push(message) };
     const { mail, pushed, clock } = buildMail(one, { logger });
@@ -396,7 +396,7 @@ describe("PeerMessenger", () => {
     expect(lines).toEqual(Array(2).fill("a frame of another member cannot be read"));
   });
 
-  it("answers questions by their kind, and refuses those it does not know", async () => {
+  it("dispatches peer requests by kind, and rejects unknown kinds", async () => {
     const { mail, questions: requests } = buildMail(one);
     requests.register(PeerRequestKind.leaseRenew, async (payload, from) => new Uint8Array([Number(from), ...payload]));
     expect(await mail.answer(two, new Uint8Array([PeerRequestKind.leaseRenew, 5]))).toEqual(new Uint8Array([2, 5]));

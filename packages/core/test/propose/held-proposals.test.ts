@@ -25,14 +25,14 @@ const confChange: HeldInput = {
 };
 
 describe("HeldProposals", () => {
-  it("hands everything out once, oldest first", () => {
+  it("releases each proposal once, oldest first", () => {
     const { held } = buildHeld();
     for (const input of [own(1), foreign, own(2)]) expect(held.hold(input)).toBe(true);
     expect(held.release()).toEqual([own(1), foreign, own(2)]);
     expect(held.release()).toEqual([]);
   });
 
-  it("lets a caller take its own back, once", () => {
+  it("lets a caller withdraw its proposal once", () => {
     const { held } = buildHeld();
     held.hold(own(1));
     held.hold(confChange);
@@ -57,7 +57,7 @@ describe("HeldProposals", () => {
     expect(looks).toBeLessThan(3 * 2000);
   });
 
-  it("forgets what nobody waits for any more, but for changes of the members, whose callers have no limit", async () => {
+  it("drops expired proposals, except membership changes, which have no timeout", async () => {
     const { clock, held } = buildHeld();
     for (const input of [foreign, own(1), confChange]) held.hold(input);
     await clock.advance(6000);

@@ -93,7 +93,7 @@ describe("Scheduler", () => {
     expect(share("old")).toBeGreaterThan(0.2);
   });
 
-  it("keeps the order in a lane, lets other lanes pass, and skips what is cancelled", () => {
+  it("keeps the order within a queue, lets other queues overtake it, and skips cancelled tasks", () => {
     const { scheduler, task, iterate } = build();
     const order: unknown[] = [];
     const add = (lane: QueueKind, name: unknown) =>

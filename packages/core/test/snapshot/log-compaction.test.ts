@@ -83,7 +83,7 @@ describe("the log in memory", () => {
     expect(log.lastIndex - log.firstIndex + 1).toBe(kept);
   });
 
-  it("keeps so many entries for members that lag", () => {
+  it("keeps the configured number of entries for lagging members", () => {
     const { log, append, apply } = buildKeeper({ catchUpEntries: 500 });
     append(2000);
     apply(200);
@@ -92,7 +92,7 @@ describe("the log in memory", () => {
     expect([log.firstIndex, log.lastIndex]).toEqual([1401, 2000]);
   });
 
-  it("keeps no more bytes than it may, however few entries that are, but what is not applied", () => {
+  it("stays within its byte limit, but keeps unapplied entries", () => {
     const { log, append, apply } = buildKeeper({ catchUpBytes: 100_000 });
     for (let i = 1; i <= 50; i++) {
       append(1, 10_000);
@@ -107,7 +107,7 @@ describe("the log in memory", () => {
 });
 
 describe("the log on disk", () => {
-  it("goes up to what the store has synced, and no further", async () => {
+  it("is truncated only up to the index that the store has synced", async () => {
     const { store, asked, checkpoints, append, apply, wait } = buildKeeper({ snapshotCount: 10 });
     append(30);
     apply(12);
@@ -142,7 +142,7 @@ describe("the log on disk", () => {
     expect(checkpoints.length).toBe(2);
   });
 
-  it("is marked by a snapshot that is installed: an earlier checkpoint says nothing any more", async () => {
+  it("ignores a checkpoint from before an installed snapshot", async () => {
     const { keeper, store, asked, checkpoints, append, apply, fatal } = buildKeeper({ snapshotCount: 10 });
     append(20);
     apply(12);
@@ -158,7 +158,7 @@ describe("the log on disk", () => {
     expect(fatal).toEqual([]);
   });
 
-  it("goes on when a checkpoint ends because the file was replaced, and ends the member when it fails otherwise", async () => {
+  it("stops the member if a checkpoint fails, unless the file was replaced", async () => {
     const { keeper, checkpoints, append, apply, fatal, wait } = buildKeeper({ snapshotCount: 10 });
     append(40);
     apply(12);

@@ -91,7 +91,7 @@ function buildReceiver(writesHere: boolean) {
 }
 
 describe.each([{ writesHere: true }, { writesHere: false }])("receiving with %o", ({ writesHere }) => {
-  it("tells the core when the whole database is there, under its index", async () => {
+  it("notifies the core once the whole database is stored under its index", async () => {
     const image = await buildImage(70);
     const { begin, files, pushed } = buildReceiver(writesHere);
     const sink = begin(headerOf(70), image.length);
@@ -121,7 +121,7 @@ describe.each([{ writesHere: true }, { writesHere: false }])("receiving with %o"
     for (const name of kept) expect(readFileSync(join(directory, name)).equals(image)).toBe(true);
   });
 
-  it("goes on after a break with what it has, of the same copy only", async () => {
+  it("resumes an interrupted transfer only for the same copy", async () => {
     const image = await buildImage(70);
     const { begin, files } = buildReceiver(writesHere);
     const first = begin(headerOf(70), image.length);
@@ -159,7 +159,7 @@ describe.each([{ writesHere: true }, { writesHere: false }])("receiving with %o"
     expect(files()).toEqual([]);
   });
 
-  it("ends one that another follows, whatever it was doing", async () => {
+  it("discards a transfer in progress when another begins", async () => {
     const image = await buildImage(70);
     const { begin, files, pushed } = buildReceiver(writesHere);
     const old = begin(headerOf(60), image.length);
@@ -171,7 +171,7 @@ describe.each([{ writesHere: true }, { writesHere: false }])("receiving with %o"
     expect([files(), pushed.length]).toEqual([["0000000000000046.snap.db"], 1]);
   });
 
-  it("takes nothing that is not what it says", async () => {
+  it("rejects a snapshot that is corrupt, or does not match its announced index or size", async () => {
     const image = await buildImage(70);
     const { begin, files, pushed } = buildReceiver(writesHere);
     const cases: [Uint8Array, Uint8Array, number, string][] = [
@@ -190,7 +190,7 @@ describe.each([{ writesHere: true }, { writesHere: false }])("receiving with %o"
     expect(files().every((name) => name.endsWith(".part"))).toBe(true);
   });
 
-  it("refuses what it does not need, and has the leader told how far it is", () => {
+  it("rejects a snapshot that it does not need, and has its progress reported to the leader", () => {
     const { receiver, pushed, files } = buildReceiver(writesHere);
     expect(receiver.begin(two, headerOf(5), 100)).toBeUndefined();
     expect(pushed).toMatchObject([{ kind: "message", message: { kind: "snapshot", snapshot: { index: 5 } } }]);
@@ -199,7 +199,7 @@ describe.each([{ writesHere: true }, { writesHere: false }])("receiving with %o"
     expect([pushed.length, files()]).toEqual([1, []]);
   });
 
-  it("keeps a whole one until the database has got past it", async () => {
+  it("keeps a complete snapshot until the database has passed its index", async () => {
     const image = await buildImage(70);
     const { receiver, begin, files, mvcc, directory } = buildReceiver(writesHere);
     const foreign = "0000000000000009.snap.db";
@@ -218,7 +218,7 @@ describe.each([{ writesHere: true }, { writesHere: false }])("receiving with %o"
     await listed().toEqual([foreign]);
   });
 
-  it("refuses a third one while two wait to be installed", async () => {
+  it("rejects a third snapshot while two wait to be installed", async () => {
     const { receiver, begin, pushed } = buildReceiver(writesHere);
     receiver.installing();
     receiver.installing();

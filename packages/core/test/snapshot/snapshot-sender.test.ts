@@ -69,7 +69,7 @@ function buildSender(options: { copyBytes?: number; isBroken?: boolean; isLive?:
 }
 
 describe("sending a snapshot", () => {
-  it("sends what is there when it is sent, under its own index and term, and tells the core how it went", async () => {
+  it("sends the current database with its own index and term, and reports the outcome to the core", async () => {
     const { sender, clock, sent, pushed, made } = buildSender();
     sender.send(envelope(two));
     await clock.advance(1);
@@ -94,7 +94,7 @@ describe("sending a snapshot", () => {
     expect(made).toHaveLength(2);
   });
 
-  it("shares a copy while the log goes on from it, and holds the log there", async () => {
+  it("shares a copy while the log has the entries after it, and retains those entries", async () => {
     const { sender, clock, log, store, made, sent } = buildSender();
     log.append(
       Array.from({ length: 30 }, (_, i) => ({
@@ -135,7 +135,7 @@ describe("sending a snapshot", () => {
     await clock.advance(10_000);
   });
 
-  it("sends none for a term that is over, no more than its bound at once, and nothing once it has stopped", async () => {
+  it("sends none for a past term or after a stop, and limits concurrent transfers", async () => {
     const { sender, clock, sent, pushed } = buildSender();
     sender.send(envelope(two, 6));
     await clock.advance(1);

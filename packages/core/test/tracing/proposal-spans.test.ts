@@ -38,7 +38,7 @@ const append = (entries: readonly Entry[]): RaftMessage => ({
 });
 
 describe("ProposalSpans", () => {
-  it("is quiet again when a follower has acknowledged and applied", () => {
+  it("is idle again once a follower has acknowledged and applied the entry", () => {
     const { spans, ended } = buildSpans();
     const entries = [buildEntry(1, 3, 5)];
     spans.received(peer, append(entries), traces);
@@ -62,7 +62,7 @@ describe("ProposalSpans", () => {
     expect([spans.isIdle, ended()]).toEqual([true, ["core.propose"]]);
   });
 
-  it("does not wait for the apply of what a snapshot brought, nor of what another leader may replace", () => {
+  it("stops tracing entries that a snapshot covers, or that another leader may replace", () => {
     const { spans, ended } = buildSpans();
     const store = (entries: readonly Entry[]): void => {
       spans.received(peer, append(entries), traces);
@@ -79,7 +79,7 @@ describe("ProposalSpans", () => {
     expect(ended()).not.toContain("core.apply");
   });
 
-  it("applies what it asked its leader for under its own request, once", () => {
+  it("records one apply span for a proposal that it has forwarded to the leader", () => {
     const { spans, ended } = buildSpans();
     const entries = [buildEntry(1, here, 5)];
     spans.proposed(5, caller);
@@ -92,7 +92,7 @@ describe("ProposalSpans", () => {
     expect(spans.isIdle).toBe(true);
   });
 
-  it("lets go of entries that came again when they are committed, and of all others when the leader changes", () => {
+  it("forgets resent entries at their commit, and all others at a leader change", () => {
     const { spans } = buildSpans();
     spans.received(peer, append([buildEntry(1, 3, 5)]), traces);
     spans.committed(1 as LogIndex, undefined);
@@ -104,7 +104,7 @@ describe("ProposalSpans", () => {
     expect(spans.isIdle).toBe(true);
   });
 
-  it("follows an entry to the disk that is known to be committed before", () => {
+  it("traces the disk write of an entry that is already committed", () => {
     const { spans, ended } = buildSpans();
     const entries = [buildEntry(1, 3, 5)];
     spans.received(peer, append(entries), traces);
@@ -116,7 +116,7 @@ describe("ProposalSpans", () => {
     expect(ended()).toEqual(["core.receive", "core.sync", "core.acknowledge"]);
   });
 
-  it("follows a forwarded proposal until a quorum has it", () => {
+  it("traces a forwarded proposal until a quorum has it", () => {
     const { spans, ended } = buildSpans();
     const entries = [buildEntry(1, 3, 5)];
     spans.received(peer, { kind: "propose", entries }, traces);
@@ -131,7 +131,7 @@ describe("ProposalSpans", () => {
     expect(spans.isIdle).toBe(true);
   });
 
-  it("does not follow what its caller does not sample", () => {
+  it("does not trace a proposal that its caller does not sample", () => {
     const { spans } = buildSpans();
     spans.proposed(5, { ...caller, traceFlags: TraceFlags.NONE });
     expect(spans.sending(append([buildEntry(1, here, 5)]), peer)).toBeUndefined();

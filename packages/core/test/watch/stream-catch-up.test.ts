@@ -28,7 +28,7 @@ function laggingStream(roomSteps = Number.POSITIVE_INFINITY) {
   return stepsAfter;
 }
 
-describe("a turn of a stream that is behind", () => {
+describe("a catch-up turn of a lagging watch stream", () => {
   it("has more steps the more was applied since its last turn, up to four", () => {
     const stepsAfter = laggingStream();
     expect(stepsAfter(20, 256)).toBe(1);

@@ -8,18 +8,18 @@ const request = { kind: "read-index", context, askedIn: 12 as Term } as const;
 type Read = Parameters<typeof decodeRequestTerm>[0];
 const travel = (message: RaftMessage): Read => decodeMessage(encodeMessage(message)) as Read;
 
-describe("a question for a read index on its way", () => {
-  it("has the term of the member that asks", () => {
+describe("an encoded ReadIndex request", () => {
+  it("carries the requester's term", () => {
     expect(decodeRequestTerm(travel(encodeRequestTerm(request)))).toEqual(request);
   });
 
-  it("is answered by a member that does not know the term with a context that holds it", () => {
+  it("gets its original context back from a member that does not decode the term", () => {
     const { context: taken } = travel(encodeRequestTerm(request));
     const response = { kind: "read-index-response", term: 12 as Term, index: 3 as LogIndex, context: taken } as const;
     expect(decodeRequestTerm(travel(response))).toEqual({ ...response, context });
   });
 
-  it("stays as it is when a member asks that does not say its term", () => {
+  it("is unchanged if the requester gives no term", () => {
     const silent = { kind: "read-index", context } as const;
     expect(decodeRequestTerm(travel(encodeRequestTerm(silent)))).toEqual(silent);
   });

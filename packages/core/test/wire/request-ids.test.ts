@@ -6,7 +6,7 @@ const member = 0xaaaa_1234n as MemberId;
 const startMs = 1_767_225_600_000;
 
 describe("RequestIds", () => {
-  it("knows the ids of this start of this member, and no others", () => {
+  it("recognizes only the IDs that this member has issued since its start", () => {
     const before = new RequestIds(member, startMs - 1).nextId();
     const ids = new RequestIds(member, startMs);
     const own = Array.from({ length: 1000 }, () => ids.nextId());
@@ -15,7 +15,7 @@ describe("RequestIds", () => {
     expect(ids.mayBeAwaited({ ...own[0], proposer: 0x4321, serial: own[0]?.serial ?? 0 })).toBe(false);
   });
 
-  it("knows them when the numbers begin again", () => {
+  it("recognizes its IDs after the counter wraps around", () => {
     const lastMs = 2 ** 40 - 1;
     const ids = new RequestIds(member, lastMs);
     const own = Array.from({ length: 600 }, () => ids.nextId());
@@ -23,7 +23,7 @@ describe("RequestIds", () => {
     expect(own.filter((id) => !ids.mayBeAwaited(id))).toEqual([]);
   });
 
-  it("gives several fronts ids of their own, and knows whose they are", () => {
+  it("gives each API thread distinct IDs, and maps them back to it", () => {
     for (const startMs of [1_767_225_600_000, 2 ** 40 - 1]) {
       const fronts = [0, 1, 2].map((threadIndex) => new RequestIds(member, startMs, { threadIndex, threadCount: 3 }));
       const given = fronts.map((ids) => Array.from({ length: 600 }, () => ids.next()));

@@ -6,7 +6,7 @@ import { search } from "./support/search.js";
 const timeout = 600_000;
 const hasPromptWitness = true;
 
-describe("no reachable state shows a harm", { timeout }, () => {
+describe("no reachable state violates an invariant", { timeout }, () => {
   /** Each search must reach the step, or its bounds would be too small. */
   const searches: [Bounds, step: string][] = [
     [{ terms: 3, writes: 0 }, "a late creation lands"],
@@ -28,7 +28,7 @@ describe("no reachable state shows a harm", { timeout }, () => {
   });
 });
 
-describe("the search finds a harm when", { timeout }, () => {
+describe("the search finds a violation when", { timeout }, () => {
   it.each(Object.entries(breaches))("%s", (_, [bounds, breach]) => {
     expect(search(witnessModel(bounds, breach)).harm).toBeDefined();
   });

@@ -128,7 +128,7 @@ describe("the check", () => {
     ]);
   });
 
-  it("fails at a store that takes every name for an existing one", async () => {
+  it("fails at a store that reports every name as existing", async () => {
     const site = new Site();
     site.store.fault = ({ operation, name }) =>
       void (operation === "create" && site.store.objects.set(name, Buffer.from("")));
@@ -180,7 +180,7 @@ describe("the check", () => {
     expect(site.a.report.unverified).toBe("no check has finished recently");
   });
 
-  it("is repeated when the peer returns, and not hurried while it is away", async () => {
+  it("is repeated when the peer returns, and not sooner than usual while it is away", async () => {
     const site = await Site.started();
     site.isLinked = false;
     await site.run(120_000);
@@ -190,7 +190,7 @@ describe("the check", () => {
     expect(areWell(site)).toEqual([true, true]);
   });
 
-  it("stands while the peer is silent for a moment, but is repeated for the next request", async () => {
+  it("stays valid while the peer is briefly silent, but is repeated for the next request", async () => {
     const site = await Site.started();
     site.isLinked = false;
     await site.run(300);

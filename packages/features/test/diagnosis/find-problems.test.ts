@@ -32,7 +32,7 @@ const refusing = [2n, 3n].map((memberId) =>
 );
 
 describe("a diagnosis", () => {
-  it("has nothing to say of a good cluster", () => {
+  it("finds no problem in a healthy cluster", () => {
     expect(findProblems(buildEvidence())).toEqual([]);
   });
 
@@ -86,7 +86,7 @@ describe("a diagnosis", () => {
       ),
     ],
   ];
-  it.each(cases)("says: %s", (sentence, evidence) => {
+  it.each(cases)("reports: %s", (sentence, evidence) => {
     expect(sentencesOf(evidence)).toEqual([sentence]);
     expect(findProblems(evidence)[0]?.advice).toMatch(/^[A-Z].{10,}/);
   });
@@ -110,7 +110,7 @@ describe("a diagnosis", () => {
     expect(sentencesOf(evidence)).toEqual(["Member three is 8000 entries behind."]);
   });
 
-  it("puts the worst first, and says who has to come back for a majority", () => {
+  it("lists the worst problem first, and names the members that a quorum needs", () => {
     const lonely = { peers: refusing, leader: false };
     const away = { silent: true, peers: [] };
     const evidence = buildEvidence({ one: lonely, two: away, three: away }, { hasLeader: false });

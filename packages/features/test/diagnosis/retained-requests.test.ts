@@ -41,7 +41,7 @@ describe("RetainedRequests", () => {
     expect(fill(shelves, requests)).toBeLessThan(300);
   });
 
-  it("chooses anew every five minutes, and forgets after an hour", () => {
+  it("starts a new selection every five minutes, and drops requests after an hour", () => {
     const shelves = new RetainedRequests<ReturnType<typeof request>>();
     for (let at = 0; at <= 90; at += 5) fill(shelves, [request("put", at * minute, 100 - at)]);
     expect(times(shelves.list(90 * minute))).toEqual(Array.from({ length: 13 }, (_, i) => 70 - 5 * i));

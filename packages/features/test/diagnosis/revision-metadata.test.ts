@@ -88,7 +88,7 @@ describe("RevisionMetadataTable", () => {
     expect([notes.revisionsAt(2_000)?.max, notes.find(3)?.timeMs]).toEqual([2, 2_100]);
   });
 
-  it("finds no revision at a time that the clock has shown twice", () => {
+  it("finds no revision at a time that is ambiguous because the clock was set back", () => {
     const notes = new RevisionMetadataTable();
     for (const [index, timeMs] of [10_000, 20_000, 30_000, 21_000, 40_000].entries()) {
       notes.changed(2 + index, timeMs, ann);
@@ -96,7 +96,7 @@ describe("RevisionMetadataTable", () => {
     expect([15_000, 25_000, 35_000].map((timeMs) => notes.revisionsAt(timeMs)?.max)).toEqual([2, undefined, 5]);
   });
 
-  it("does not take a line of a user's name for an address", () => {
+  it("does not mistake a line of a user's name for an address", () => {
     const notes = new RevisionMetadataTable();
     notes.changed(2, 1_000, { ...ann, user: "ann\n10.0.0.8" });
     expect(notes.find(2)).toMatchObject({ user: "ann\\n10.0.0.8", address: "10.0.0.7" });

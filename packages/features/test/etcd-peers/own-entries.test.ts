@@ -34,8 +34,8 @@ const changes: fc.Arbitrary<MemberChange> = fc.oneof(
 );
 const requestIds = fc.record({ proposer: fc.nat(0xffff), serial: fc.integer({ min: 1, max: 2 ** 48 - 1 }) });
 
-describe("Quorate's entries on their way to etcd", () => {
-  it("keep a change of the members and its request id, with the exact member id in etcd's context", async () => {
+describe("Quorate's entries that are sent to etcd", () => {
+  it("keep a membership change and its request ID, with the exact member ID in etcd's context", async () => {
     await fc.assert(
       fc.property(changes, requestIds, (change, requestId) => {
         const data = encodeConfChange(stampConfChange(encodeMemberChange(change), requestId));
@@ -49,7 +49,7 @@ describe("Quorate's entries on their way to etcd", () => {
     );
   });
 
-  it("are refused if they would end etcd", () => {
+  it("are rejected if they would crash etcd", () => {
     const normal = (data: Uint8Array): Entry => ({ ...place, kind: "normal", data });
     const joint = encodeConfChange({ version: 2, transition: "auto", changes: [], context: new Uint8Array(0) });
     for (const entry of [

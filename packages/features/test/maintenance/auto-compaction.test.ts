@@ -63,7 +63,7 @@ describe("AutoCompaction", () => {
     expect(log).toEqual(["180: 1", "240: 601", "300: 1201"]);
   });
 
-  it("keeps a number of revisions, and looks every five minutes", async () => {
+  it("keeps a number of revisions, and checks every five minutes", async () => {
     const { clock, log, messages } = build({ mode: "revision", retention: 60 });
     await clock.advance(16 * minuteMs);
     expect(log).toEqual(["10: 41", "15: 91"]);
@@ -84,7 +84,7 @@ describe("AutoCompaction", () => {
     expect(log).toEqual(["26: 161"]);
   });
 
-  it("asks again at the next look when a proposal was lost", async () => {
+  it("proposes again at the next check if a proposal was lost", async () => {
     let isLost = true;
     const { clock, log, messages } = build({ mode: "periodic", retentionMs: 10 * minuteMs }, { isLost: () => isLost });
     await clock.advance(10.5 * minuteMs);

@@ -45,7 +45,7 @@ describe("the beginning of a connection", () => {
     ]);
   });
 
-  it("ends when the preface is another", () => {
+  it("closes with PROTOCOL_ERROR if the client's preface is invalid", () => {
     const peer = new RawPeer(new EchoService().services).send(Buffer.from("GET / HTTP/1.1\r\n\r\n......"));
     expect(peer.lines().at(-1)).toBe(`GOAWAY last=0 code=${ErrorCode.PROTOCOL_ERROR} bad preface`);
     expect(peer.wire.isEnded).toBe(true);

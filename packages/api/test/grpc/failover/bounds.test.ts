@@ -36,7 +36,7 @@ it("grades a link again after more lost reports than it remembers", () => {
   ]);
 });
 
-it("excuses the delay of a busy member, and takes a lasting one for distance", () => {
+it("ignores the delay of a busy member, and attributes a lasting delay to distance", () => {
   const run = link();
   expect([run(5, 2), run(50, 300, true), run(36_000, 300), run(37_000, 300)]).toEqual(["good", "good", "slow", "good"]);
 });

@@ -17,7 +17,7 @@ export const readRetentionMarkers = (archive: Archive): Promise<RetentionMarkerN
   listParsed(archive, retentionFolder, parseRetentionMarker);
 
 /**
- * Lengthens the defaulted settings to those that the timeline remembers, or else to those of the other timelines, and
+ * Lengthens the defaulted settings to those that the timeline remembers, or else to those of the latest other one, and
  * remembers the result. `count` needs no memory, because its default is no limit.
  * @returns the limits to apply. Only a setting that is still unknown remains `defaulted`.
  */
@@ -37,7 +37,10 @@ export async function settleRetention(
       settled = { ...settled, defaulted: ["days"] };
       continue;
     }
-    const remembered = isDefaulted ? (own.length > 0 ? own : all).map(({ value }) => value) : [];
+    // The values of still earlier timelines may have been shortened since, and a copy has settings of its own.
+    const latest = catalog.findLast(({ id, copyOf }) => copyOf === undefined && all.some((one) => one.timeline === id));
+    const inherited = all.filter((marker) => marker.timeline === latest?.id);
+    const remembered = isDefaulted ? (own.length > 0 ? own : inherited).map(({ value }) => value) : [];
     const values = [Math.ceil(given[setting] ?? 0), ...remembered];
     const value = setting === "ageMs" && values.includes(0) ? 0 : Math.max(...values);
     const name = retentionMarkerName(nameOf(timeline), setting, value);

@@ -72,6 +72,20 @@ describe("the retention that an archive remembers", () => {
     expect(await second.lead(5, unset)).toEqual([[1, 2], 3]);
   });
 
+  it("does not return from a replaced timeline after its successor has shortened it", async () => {
+    const store = new MemoryStore();
+    const history = new History(store);
+    const ages = [];
+    for (const [n, retention] of [withAge(0), withAge(5 * dayMs), unset].entries()) {
+      const writer = await history.open({ startsTimeline: true });
+      await history.append(writer, n + 1, n + 1);
+      await history.base(writer, n + 1);
+      await writer.prune(retention);
+      ages.push(writer.retention?.ageMs);
+    }
+    expect(ages).toEqual([0, 5 * dayMs, 5 * dayMs]);
+  });
+
   it("can be lifted without the permission to delete", async () => {
     const { store, lead } = await dailyCluster();
     await lead(1, unset);

@@ -9,7 +9,7 @@ export type ArchiveFault =
   | { code: "archive/missing"; object: string }
   | { code: "archive/missing-entry"; timeline: string; index: number }
   | { code: "archive/missing-base"; timeline: string; index: number }
-  | { code: "archive/unreadable"; timeline: string; reason: string }
+  | { code: "archive/unreadable"; object: string; reason: string }
   | { code: "archive/corrupt"; object: string; reason: string }
   | { code: "archive/other-cluster"; cluster: string; found: string }
   | { code: "archive/no-such-point"; reason: string };
@@ -44,7 +44,7 @@ function describe(fault: ArchiveFault): string {
     case "archive/missing-base":
       return `the base at entry ${fault.index} of timeline ${fault.timeline} has disappeared`;
     case "archive/unreadable":
-      return `timeline ${fault.timeline} cannot be verified: ${fault.reason}`;
+      return `object ${fault.object} cannot be read: ${fault.reason}`;
     case "archive/corrupt":
       return `object ${fault.object} is corrupt: ${fault.reason}`;
     case "archive/other-cluster":

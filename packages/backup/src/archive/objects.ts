@@ -35,6 +35,8 @@ export type Archive = Readonly<{
   signal?: AbortSignal | undefined;
   /** Called whenever a listing, a deletion or a long read has advanced, for a caller that limits the time without progress. */
   onProgress?: (() => void) | undefined;
+  /** An object that the target withholds (see `isWithheld`) gives an `ArchiveError` instead of the store's error. */
+  countsWithheldAsDamaged?: boolean | undefined;
 }>;
 
 /** A parsed name from a listing, with the size of the object. */
@@ -131,6 +133,8 @@ async function withContent<T>(
   try {
     return await use(content);
   } catch (error) {
+    if (archive.countsWithheldAsDamaged === true && isWithheld(error) && error.fault.code === "store/failed")
+      throw new ArchiveError({ code: "archive/unreadable", object: name, reason: error.fault.reason });
     const isMissing = error instanceof StoreError && error.fault.code === "store/not-found";
     throw isMissing ? new ArchiveError({ code: "archive/missing", object: name }) : error;
   } finally {

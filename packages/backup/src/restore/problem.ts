@@ -21,7 +21,7 @@ export const describePoint = (timeline: string, mark: Mark): string =>
   `${describeMark(mark)}: --timeline=${timeline} --to-index=${mark.index}`;
 
 export function describeProblem({ error, timeline, lastGood }: Problem): string {
-  if (error.fault.code === "archive/no-such-point" || error.fault.code === "archive/unreadable") return error.message;
+  if (error.fault.code === "archive/no-such-point") return error.message;
   if (lastGood === undefined) return `${error.message}; there is no good point before it in timeline ${timeline}`;
   return `${error.message}; the last good point before it is ${describePoint(timeline, lastGood)}`;
 }

@@ -2,7 +2,7 @@
 // the database.
 import { allRanges, type Timeline } from "../archive/catalog.js";
 import { defaultTimeline } from "../archive/lineage.js";
-import { type Archive, isKeyError, isWithheld, listParsed, writeEmpty } from "../archive/objects.js";
+import { type Archive, isKeyError, listParsed, writeEmpty } from "../archive/objects.js";
 import type { VerificationRecord } from "../archive/verification-record.js";
 import { ArchiveError } from "../archive-error.js";
 import { acceptancesFolder } from "../format/names.js";
@@ -71,11 +71,9 @@ export async function verifyArchive(
       if (progress.kind === "log") done = finished + progress.index - startOf(timeline);
       ports.onProgress?.(progress, total === 0 ? 0 : done / total);
     };
-    const verified = await verifyTimeline(archive, { timeline, directory }, { ...ports, onProgress }).catch(
-      // The other timelines are still verified if the target withholds an earlier one, as in a cold storage class.
-      (error: unknown) =>
-        isWithheld(error) && timeline !== intended ? unreadable(timeline, error) : Promise.reject(error),
-    );
+    // The verification goes on if the target withholds objects of an earlier timeline, as in a cold storage class.
+    const source = { ...archive, countsWithheldAsDamaged: timeline !== intended };
+    const verified = await verifyTimeline(source, { timeline, directory }, { ...ports, onProgress });
     finished += timeline.end.index - startOf(timeline);
     // A fork, where two clusters have written to one timeline, is no failure, because each branch can be restored by
     // name. `planErrors` reports it if a restore without a name would meet it.
@@ -102,12 +100,6 @@ export async function verifyArchive(
     isAcceptable: hasLatest && fresh.length > 0,
     record: hasOtherKey ? undefined : { failure: failures[0], basesToReplace },
   };
-}
-
-function unreadable({ id }: Timeline, cause: Error): Verified {
-  const error = new ArchiveError({ code: "archive/unreadable", timeline: id, reason: cause.message });
-  const problems = [{ error, timeline: id, lastGood: undefined }];
-  return { problems, spare: [], latest: undefined, objects: 0, hashesCompared: 0 };
 }
 
 /**

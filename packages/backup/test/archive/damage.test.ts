@@ -141,15 +141,25 @@ describe("accepted damage", () => {
     store.objects.delete(closing);
     expect(await failuresOf(store)).toEqual([expect.stringContaining(`${segments[3]} is corrupt`)]);
   });
+
+  it("does not cover the loss of the segment before a missing one", async () => {
+    const { store, history, writer, segments } = await started();
+    await history.base(writer, 5);
+    await history.append(writer, 6, 6);
+    store.objects.delete(segments[4] as string);
+    expect(await accept(store)).toMatchObject({ failures: [], accepted: [expect.stringContaining("is missing")] });
+    store.objects.delete(segments[3] as string);
+    expect(await failuresOf(store)).toEqual([expect.stringContaining("the last good point before it is revision 3")]);
+  });
 });
 
 describe("an earlier timeline", () => {
   /** Makes reads of a timeline's objects fail. */
-  function refuse(store: MemoryStore, timeline: string, isLasting?: true): void {
+  function refuse(store: MemoryStore, timeline: string, isLasting?: true, part = `-${timeline}/`): void {
     const { get } = store;
     async function* refusing(name: string) {
       const fault = { code: "store/failed", operation: "read", name, reason: "refused" } as const;
-      if (name.includes(`-${timeline}/`)) throw new StoreError({ ...fault, ...(isLasting && { isLasting }) });
+      if (name.includes(part)) throw new StoreError({ ...fault, ...(isLasting && { isLasting }) });
       yield* get(name);
     }
     Object.assign(store, { get: refusing });
@@ -201,12 +211,23 @@ describe("an earlier timeline", () => {
     await history.append(second, 6, 6);
     await history.base(second, 6);
     refuse(store, first.timeline, true);
-    expect(await failuresOf(store)).toEqual([expect.stringContaining(`${first.timeline} cannot be verified`)]);
+    expect(await failuresOf(store)).toContainEqual(expect.stringMatching(`${first.timeline}/.* cannot be read`));
     await expect(restore(store, { kind: "index", value: 9 })).rejects.toThrow("outside the retained range");
     await accept(store);
     expect(await failuresOf(store)).toEqual([]);
     corrupt(store, namesOf(store, `base/c1-${second.timeline}`)[0] as string);
     expect(await failuresOf(store)).not.toEqual([]);
+  });
+
+  it("of which one object is withheld is still verified for the points that can be restored", async () => {
+    const { store, history, writer: first, segments } = await started();
+    const second = await history.open({ startsTimeline: true });
+    await history.append(second, 6, 6);
+    await history.base(second, 6);
+    refuse(store, first.timeline, true, segments[3]);
+    expect((await accept(store)).failures).toEqual([]);
+    refuse(store, first.timeline, true, segments[2]);
+    expect(await failuresOf(store)).toEqual([expect.stringContaining(`${segments[2]} cannot be read`)]);
   });
 
   it("does not hide a wrong key if it is the only one that can be read", async () => {

@@ -6,6 +6,8 @@ export type BatchMark = Mark &
   Readonly<{
     /** The changes since the previous mark were made at an unknown time before this mark's. */
     isUntimed?: boolean | undefined;
+    /** Those changes were made up to this long before this mark's time. */
+    lateMs?: number | undefined;
     /**
      * Nothing has changed since the previous mark, so this mark takes that mark's time. Its own time could be later
      * than that of the changes that follow it.
@@ -20,7 +22,10 @@ export const clockSkewMsMax = 1000;
  * Makes the times of a segment's marks non-decreasing. They may start before the end of the previous segment only if
  * the clock was set back, so that one wrong time does not carry over to all later marks.
  */
-export function timeMarks(marks: readonly BatchMark[], previousMs: number): Pick<SegmentMetadata, "marks" | "untimed"> {
+export function timeMarks(
+  marks: readonly BatchMark[],
+  previousMs: number,
+): Pick<SegmentMetadata, "marks" | "untimed" | "late"> {
   let timeMs = previousMs;
   const timed = marks.map((mark) => {
     const markMs = mark.keepsTime === true && timeMs > 0 ? timeMs : Math.floor(mark.timeMs);
@@ -33,8 +38,12 @@ export function timeMarks(marks: readonly BatchMark[], previousMs: number): Pick
     timeMs = mark.timeMs;
   }
   const untimed = timed.filter(({ isUntimed }) => isUntimed).map(({ index }) => index);
+  const late = timed.flatMap(({ index, isUntimed, lateMs = 0 }) =>
+    lateMs > 0 && !isUntimed ? [[index, lateMs] as const] : [],
+  );
   return {
     marks: timed.map((mark) => [mark.index, mark.revision, mark.timeMs] as const),
     untimed: untimed.length > 0 ? untimed : undefined,
+    late: late.length > 0 ? late : undefined,
   };
 }

@@ -48,6 +48,8 @@ export type SegmentMetadata = Metadata &
     marks: readonly (readonly [index: number, revision: number, timeMs: number])[];
     /** The indexes of marks whose changes were made at an unknown time since the mark before. */
     untimed?: readonly number[] | undefined;
+    /** The other marks whose changes may have been made before the mark's time, and by how much at most. */
+    late?: readonly (readonly [index: number, lateMs: number])[] | undefined;
     departures?: EtcdDeviations | undefined;
   }>;
 

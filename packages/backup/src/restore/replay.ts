@@ -32,7 +32,7 @@ export class Replay {
   readonly path: string;
   /** The last point that was reached without an error. */
   reached: Mark;
-  /** After an advance to a time: the next mark, if the changes up to it may have been made before that time. */
+  /** After an advance to a time: a later mark, if the changes up to it may have been made before that time. */
   untimed: Mark | undefined;
   readonly #directory: string;
   readonly #ports: ReplayPorts;
@@ -93,7 +93,7 @@ export class Replay {
         ({ index, timeMs }) => kind === "timeMs" && index > (timePosition?.fromIndex ?? 0) && timeMs > value,
       );
       const marks = ahead.filter(({ index }) => next === undefined || index < next.index);
-      if (next !== undefined && segment.metadata.untimed?.includes(next.index) === true) this.untimed = next;
+      if (next !== undefined) this.untimed = doubtfulMark(segment, next, value);
       const firstIndex = segment.entries[0]?.index ?? 0;
       // The entries that the cluster applied by the rules of an older etcd release.
       const departures = new Map(segment.metadata.departures);
@@ -139,6 +139,15 @@ export class Replay {
     await this.replica.close().catch(() => {}); // the file is not needed any more
     await rm(this.#directory, { recursive: true, force: true });
   }
+}
+
+/** The last mark from `next` on whose changes may have been made by `timeMs`, although its own time is later. */
+function doubtfulMark({ marks, metadata }: Segment, next: Mark, timeMs: number): Mark | undefined {
+  const lateMs = new Map(metadata.late);
+  const late = marks.findLast(
+    (mark) => mark.index >= next.index && mark.timeMs - (lateMs.get(mark.index) ?? 0) <= timeMs,
+  );
+  return late ?? (metadata.untimed?.includes(next.index) === true ? next : undefined);
 }
 
 type ReplayStart = LogSource & Readonly<{ base: BaseName; directory: string }>;

@@ -125,15 +125,16 @@ export class AppliedLog {
 }
 
 /**
- * Builds a batch. `isUntimed` marks a point with an unreliable time. If the point's entries change nothing, its time
- * does not matter, so it reuses the previous point's time (`keepsTime`) instead.
+ * Builds a batch. `isUntimed` and `lateMs` mark a point with an inexact time. If the point's entries change nothing,
+ * its time does not matter, so it reuses the previous point's time (`keepsTime`) instead.
  */
 function batchOf(entries: readonly Entry[], points: readonly JournalPoint[]): EntryBatch {
   const first = entries[0]?.index ?? 0;
   const marks = points.map((point, n) => {
     const from = (points[n - 1]?.index ?? first - 1) + 1 - first;
-    if (!point.isUntimed || entries.slice(from, point.index + 1 - first).some(isChange)) return point;
-    return { ...point, isUntimed: false, keepsTime: true };
+    const isExact = !point.isUntimed && point.lateMs === 0;
+    if (isExact || entries.slice(from, point.index + 1 - first).some(isChange)) return point;
+    return { ...point, isUntimed: false, lateMs: 0, keepsTime: true };
   });
   return { entries, marks };
 }

@@ -15,6 +15,8 @@ export type JournalPoint = Mark &
     monotonicMs: number;
     /** The entries since the previous point may have been acknowledged much earlier than `timeMs`. */
     isUntimed: boolean;
+    /** Otherwise, the leader has applied them at most this long before `timeMs`. */
+    lateMs: number;
   }>;
 
 /** What an entry takes in memory besides its data. */
@@ -23,7 +25,7 @@ export const entryOverheadBytes = 160;
 const pointsMax = 16_384;
 /** Downsampling keeps a point after this many bytes, because an uploaded log segment can end only at a point. */
 const pointEveryBytes = 1_048_576;
-/** A point's time is trusted if it is known to be late by no more than this. */
+/** A point that may be later than this counts as untimed, so that its time is not shown as that of a change. */
 const lateMsMax = 2500;
 /** A larger difference between the two clocks, from one point to the next, is a jump of the wall clock. */
 const jumpMsMin = 1000;
@@ -48,7 +50,7 @@ export class Journal {
   constructor(source: Pick<BackupSource, "state" | "log" | "leadership">, ports: { clock: Clock }) {
     this.#source = source;
     this.#clock = ports.clock;
-    this.#points = [this.#pointNow(0, source.state.mvcc.applied.index, true)];
+    this.#points = [this.#pointNow(0, source.state.mvcc.applied.index, undefined)];
   }
 
   get last(): JournalPoint {
@@ -76,14 +78,14 @@ export class Journal {
       for (let at = first; at <= index; at++) this.#retained.push(log.at(at as LogIndex) as Entry);
       this.#retainedBytes += bytes;
     }
-    const isTimed = first === last.index + 1 && this.#wasAppliedPromptly(first);
-    const now = this.#pointNow(last.bytes + bytes, lastChangeIndex, !isTimed);
+    const lateMs = first === last.index + 1 ? this.#lateMsOf(first) : undefined;
+    const now = this.#pointNow(last.bytes + bytes, lastChangeIndex, lateMs);
     const hasJumped = Math.abs(now.timeMs - last.timeMs - (now.monotonicMs - last.monotonicMs)) > jumpMsMin;
     const before = this.#points.at(-2);
     const isSameMs = before !== undefined && now.timeMs === last.timeMs && now.bytes - before.bytes < pointEveryBytes;
     if (isSameMs) this.#points.pop();
-    const point = hasJumped || (isSameMs && last.isUntimed) ? { ...now, isUntimed: true } : now;
-    if (this.#points.push(point) >= pointsMax) this.#downsample();
+    const point = isSameMs ? merge(last, now) : now;
+    if (this.#points.push(hasJumped ? { ...point, isUntimed: true } : point) >= pointsMax) this.#downsample();
   }
 
   /** The leader had applied no entry after `index` at that time on the monotonic clock. */
@@ -142,17 +144,19 @@ export class Journal {
     return this.#points[this.#search(({ lastChangeIndex }) => lastChangeIndex > after)];
   }
 
-  /** False for an entry that is replayed after a restart, or that comes late to a member that was behind. */
-  #wasAppliedPromptly(index: number): boolean {
+  /**
+   * How long ago, at most, the leader has applied an entry. Undefined for one that is replayed after a restart, or that
+   * comes late to a member that was behind.
+   */
+  #lateMsOf(index: number): number | undefined {
     const { log, leadership } = this.#source;
-    if (leadership.isLeader && log.at(index as LogIndex)?.term === log.at(log.lastIndex)?.term) return true;
-    const nowMs = this.#clock.monotonicMs();
-    return this.#leaderPositions.some(
-      (position) => position.index < index && nowMs - position.monotonicMs <= lateMsMax,
-    );
+    if (leadership.isLeader && log.at(index as LogIndex)?.term === log.at(log.lastIndex)?.term) return 0;
+    const before = this.#leaderPositions.findLast((position) => position.index < index);
+    const lateMs = before && Math.ceil(this.#clock.monotonicMs() - before.monotonicMs);
+    return lateMs !== undefined && lateMs <= lateMsMax ? lateMs : undefined;
   }
 
-  #pointNow(bytes: number, lastChangeIndex: number, isUntimed: boolean): JournalPoint {
+  #pointNow(bytes: number, lastChangeIndex: number, lateMs: number | undefined): JournalPoint {
     const { applied, revision } = this.#source.state.mvcc;
     const [timeMs, monotonicMs] = [Math.floor(this.#clock.wallMs()), this.#clock.monotonicMs()];
     return {
@@ -163,7 +167,8 @@ export class Journal {
       monotonicMs,
       bytes,
       lastChangeIndex,
-      isUntimed,
+      isUntimed: lateMs === undefined,
+      lateMs: lateMs ?? 0,
     };
   }
 
@@ -183,17 +188,22 @@ export class Journal {
     // Keeps about a thousand points evenly over the time, and those that bound a segment's size.
     const everyMs = ((older.at(-1) as JournalPoint).monotonicMs - (older[0] as JournalPoint).monotonicMs) / 1024;
     const kept = older.slice(0, 1);
-    let isUntimed = false;
-    for (const [n, point] of older.entries()) {
+    let merged: JournalPoint | undefined;
+    for (const point of older.slice(1)) {
       const { bytes, monotonicMs } = kept.at(-1) as JournalPoint;
-      isUntimed ||= n > 0 && point.isUntimed;
-      const isLast = n === older.length - 1;
+      merged = merged === undefined ? point : merge(merged, point);
+      const isLast = point === older.at(-1);
       if (!isLast && point.bytes - bytes < pointEveryBytes && point.monotonicMs - monotonicMs <= everyMs) continue;
-      const hasMergedPoints = (older[n - 1]?.monotonicMs ?? 0) > monotonicMs;
-      kept.push({ ...point, isUntimed: isUntimed || (hasMergedPoints && point.monotonicMs - monotonicMs > lateMsMax) });
-      isUntimed = false;
+      kept.push(merged);
+      merged = undefined;
     }
     const [oldest, ...rest] = kept.slice(-pointsMax / 4);
     this.#points = [{ ...(oldest as JournalPoint), isUntimed: true }, ...rest, ...this.#points.slice(pointsMax / 2)];
   }
+}
+
+/** One point for the entries of two consecutive ones. */
+function merge(earlier: JournalPoint, later: JournalPoint): JournalPoint {
+  const lateMs = Math.max(later.lateMs, earlier.lateMs + Math.abs(later.timeMs - earlier.timeMs));
+  return { ...later, lateMs, isUntimed: earlier.isUntimed || later.isUntimed || lateMs > lateMsMax };
 }

@@ -58,9 +58,9 @@ export async function checkPoint(world: World, n: number, open: () => Archive, t
   await world.toolsDone;
   const isRight = (one: State): boolean => one.writes.length === count && leadsTo(one.writes, state.writes);
   demand("refusal" in found || isRight(found), `a restore of revision ${revision} has ${describe(found)}`);
-  // The times of a follower are exact to a few seconds. A clock that has jumped may have shown a time twice.
-  if (world.clockJumps === 0 && (made[n + 1]?.atMs ?? 0) > atMs + 10 * secondMs) {
-    const timed = await restore(open(), { kind: "timeMs", value: wallMs + 5 * secondMs }, timeline);
+  // A clock that has jumped may have shown a time twice.
+  if (world.clockJumps === 0 && (made[n + 1]?.atMs ?? 0) > atMs) {
+    const timed = await restore(open(), { kind: "timeMs", value: wallMs }, timeline);
     await world.toolsDone;
     demand(
       "refusal" in timed || isRight(timed),

@@ -125,6 +125,7 @@ export class SimMember implements SimulatedProcess {
             if (!isLeader || member === undefined) return;
             const { term } = member.core.raftStatus();
             truth.leads(id, term);
+            truth.elected.push({ leader: id, atMs: nowMs() });
             trace.note(nowMs(), `${id} leads in term ${term}`);
           },
         },

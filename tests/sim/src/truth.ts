@@ -29,6 +29,8 @@ export interface LeaseJudge {
 export class Truth {
   /** When each member last began to receive a snapshot. */
   readonly snapshotAtMs = new Map<MemberId, number>();
+  /** Who became the leader, and when. */
+  readonly elected: Readonly<{ leader: MemberId; atMs: number }>[] = [];
   readonly base: number;
   readonly #entries = new Map<number, Entry>();
   readonly #leaders = new Map<number, MemberId>();

@@ -7,8 +7,8 @@ export type Episode = Readonly<{
   beganMs: number;
   endedMs: number;
   elections: number;
-  /** The faulty leader may stay, because a change could cut off a member. */
-  mayKeepLeader?: boolean;
+  /** Until then a faulty leader has stayed, and a change could have cut off a member. Only later requests count. */
+  excusedUntilMs: number | undefined;
   snapshotAtMs: ReadonlyMap<MemberId, number>;
   /** The requests of a Go client that knows all voters, and of clients that know one each. */
   balanced: readonly Outcome[];
@@ -23,12 +23,13 @@ const downtimeMsMax = { abrupt: 3000, gradual: 4500 };
 const electionsMax = 3;
 
 export function checkEpisode(episode: Episode): Violation | undefined {
-  const { elections, balanced, pinned } = episode;
+  const { elections, balanced, pinned, excusedUntilMs } = episode;
   if (elections > electionsMax) return { rule: "the leadership settles", text: `${elections} leader changes` };
-  if (episode.mayKeepLeader === true) return undefined;
-  const failed = [...balanced, ...pinned].find((one) => one.error !== undefined && !mayFail(one, episode));
+  const failed = [...balanced, ...pinned].find(
+    (one) => one.error !== undefined && one.beganMs >= (excusedUntilMs ?? 0) && !mayFail(one, episode),
+  );
   if (failed !== undefined) return { rule: "no request fails at a healthy member", text: describe(failed) };
-  const downtimeMs = downtimeOf(episode);
+  const downtimeMs = downtimeOf({ ...episode, beganMs: excusedUntilMs ?? episode.beganMs });
   if (downtimeMs > downtimeMsMax[episode.faults.links.some(isGradual) ? "gradual" : "abrupt"])
     return { rule: "retrying clients make progress", text: `${downtimeMs} ms of downtime` };
   return undefined;
@@ -49,7 +50,7 @@ export function downtimeOf(episode: Pick<Episode, "balanced" | "faults" | "began
   const { balanced, faults, beganMs, endedMs } = episode;
   const counted = balanced.filter((one) => one.beganMs >= beganMs && faults.members.get(one.at) !== "paused");
   const bad = counted.filter(({ error, tookMs }) => error !== undefined || tookMs > slowMs);
-  return Math.round((bad.length / counted.length) * (endedMs - beganMs));
+  return bad.length === 0 ? 0 : Math.round((bad.length / counted.length) * (endedMs - beganMs));
 }
 
 function describe({ id, at, beganMs, tookMs, error }: Outcome): string {

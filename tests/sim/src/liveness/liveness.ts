@@ -69,8 +69,10 @@ export class Liveness {
     const outcomes = { balanced: balanced.outcomes, pinned: pinned.flatMap((client) => client.outcomes) };
     const elections = truth.elections - electionsBefore;
     const { snapshotAtMs } = truth;
-    const episode = { faults, beganMs, endedMs, elections, snapshotAtMs, ...outcomes };
-    const broken = checkEpisode({ ...episode, mayKeepLeader: mayKeepLeader(roles, faults) });
+    const mayStay = (leader: MemberId): boolean => mayKeepLeader({ ...roles, leader }, faults);
+    const replaced = truth.elected.find(({ leader, atMs }) => atMs > beganMs && !mayStay(leader));
+    const excusedUntilMs = mayStay(roles.leader) ? (replaced?.atMs ?? endedMs) : undefined;
+    const broken = checkEpisode({ faults, beganMs, endedMs, elections, snapshotAtMs, excusedUntilMs, ...outcomes });
     if (broken !== undefined) throw new SimFailure(broken.rule, `${broken.text}. Faults ${description}`);
   }
 

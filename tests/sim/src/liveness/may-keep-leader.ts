@@ -4,8 +4,8 @@ import type { Faults, FaultyLink, Roles } from "./draw-faults.js";
 type Fault = FaultyLink["fault"];
 
 /**
- * Whether a leader with faulty links may stay, because a change could cut off a member that reaches it. The healthy
- * members then fare as on etcd.
+ * Whether a leader with faulty links may stay, because both a transfer and an election could cut off a member that
+ * reaches it. The healthy members then fare as on etcd.
  */
 export function mayKeepLeader({ leader, voters, learners }: Roles, { healthy, links, members }: Faults): boolean {
   if (healthy.includes(leader) || members.has(leader)) return false;
@@ -16,8 +16,13 @@ export function mayKeepLeader({ leader, voters, learners }: Roles, { healthy, li
   const isRunning = (id: MemberId): boolean => [undefined, "stalled", "full"].includes(members.get(id));
   const reaching = [...voters, ...learners].filter((id) => id !== leader && isRunning(id) && !has(id, leader, isCut));
   const successors = voters.filter((id) => reaching.includes(id));
+  // Raft replaces a leader that reaches no quorum.
   if (1 + successors.length <= voters.length / 2) return false;
-  if (reaching.some((member) => successors.some((voter) => has(member, voter, mayFallSilent)))) return true;
+  const cutsOff = (voter: MemberId): boolean => reaching.some((member) => has(member, voter, mayBeGradedCut));
+  const takesTransfer = (voter: MemberId): boolean =>
+    !has(voter, leader, mayBeGradedCut) && !has(voter, leader, isTooSlowForTransfer);
+  if (healthy.some((voter) => takesTransfer(voter) && !cutsOff(voter))) return false;
+  if (successors.some(cutsOff)) return true;
   // An election could cut off the leader itself, and a transfer may not get through.
   const hasLostVoter = voters.some((id) => isRunning(id) && has(id, leader, isCut));
   return hasLostVoter && successors.every((voter) => has(voter, leader, isTooSlowForTransfer));
@@ -27,8 +32,11 @@ function isCut(fault: Fault): boolean {
   return fault === "reset" || (fault.isCut === true && fault.flap === undefined);
 }
 
-function mayFallSilent(fault: Fault): boolean {
-  return fault === "reset" || fault.delayMs === undefined;
+/** Whether reports may stop for long. A delay, occasional losses and a moderate bandwidth let them pass. */
+function mayBeGradedCut(fault: Fault): boolean {
+  if (fault === "reset") return true;
+  const { isCut, frameBytesMax, lossChance = 0, bytesPerSecond = Number.POSITIVE_INFINITY } = fault;
+  return isCut === true || frameBytesMax !== undefined || lossChance > 0.1 || bytesPerSecond < 10_000;
 }
 
 function isTooSlowForTransfer(fault: Fault): boolean {

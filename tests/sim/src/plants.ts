@@ -117,8 +117,8 @@ export const plants: Readonly<Record<string, Plant>> = {
   },
   "lead-while-stalled": {
     file: "/packages/core/dist/availability/decide-leader.js",
-    from: "changeForStall(view, leaderView) ??",
-    to: "",
+    from: "const forced = changeForStall(view, leaderView);",
+    to: "const forced = undefined;",
     why: "a stalled leader keeps leading although a quorum is healthy",
     firstSeed: 99,
   },

@@ -9,8 +9,8 @@ import { decodeRecord, encodeRecord, recordName, type StoredRecord, type Writer 
 export type ClientPorts = Pick<CorePorts, "clock" | "openWitness">;
 
 /**
- * Reads and creates the numbered records of a witness. A claim is a record that names only one of them (see
- * `claims.ts`). Every call ends within the timeout, and its errors are worded for operators.
+ * Reads and creates the numbered records of a witness (see `claims.ts`). Every call ends within the timeout, and its
+ * errors are worded for operators.
  */
 export class WitnessClient {
   readonly address: WitnessAddress;

@@ -37,8 +37,8 @@ describe("the history of keys", () => {
     const changes = [
       "6 deleted jobs/2",
       "5 created jobs/2 4 B cook",
-      "3 changed jobs/1 18 B #81bbde3e sweep\\nthe yard\\x1b[2J",
-      "2 created jobs/1 15 B #97c9556c sweep\\nthe floor",
+      "3 changed jobs/1 18 B sweep\\nthe yard\\x1b[2J",
+      "2 created jobs/1 15 B sweep\\nthe floor",
     ];
     expect(log("--prefix", "jobs/")).toEqual(changes);
     expect(run("log", "--prefix", "jobs/").replaceAll(/ +/g, " ").match(author)).toHaveLength(4);

@@ -19,6 +19,7 @@ import { ResponseHeaders } from "./contract/response-headers.js";
 import type { FromCore } from "./contract/core-link.js";
 import { type CoreOptions, type CorePorts, schedulingOf } from "./contract/core-options.js";
 import { InputQueue } from "./contract/input-queue.js";
+import { LiveOptions } from "./contract/live-options.js";
 import { ApplyProgress } from "./contract/apply-progress.js";
 import { Requesters } from "./contract/requesters.js";
 import { PendingRequests } from "./contract/pending-requests.js";
@@ -38,6 +39,7 @@ import { PeerRequests } from "./peers/peer-requests.js";
 import { VoteDelay } from "./peers/vote-delay.js";
 import { ForwardedProposals } from "./propose/forwarded-proposals.js";
 import { Proposals } from "./propose/proposals.js";
+import { ValueChanges } from "./propose/value-changes.js";
 import { Flows } from "./schedule/flows.js";
 import { QueueWaits } from "./schedule/queue-waits.js";
 import { Scheduler } from "./schedule/scheduler.js";
@@ -75,6 +77,7 @@ export type CoreParts = Readonly<{
 export type Core = CoreParts &
   Readonly<{
     options: CoreOptions;
+    live: LiveOptions;
     ports: CorePorts;
     /** Sends a message to the API layer, which serves client sockets. */
     emit: (message: FromCore) => void;
@@ -122,6 +125,8 @@ export type Core = CoreParts &
     /** Lets one of two voters become a quorum by itself, through a claim at the witness. */
     witness: ClaimKeeper;
     changeMembers: ChangeMembers;
+    /** Proposes changes of the cluster's settings and quotas. */
+    valueChanges: ValueChanges;
     requesters: Requesters;
     /** The store's operations on its database file, such as the copies that are sent to peers as snapshots. */
     storeInternals: PeerCopies;
@@ -140,6 +145,7 @@ export function openCore(
   const { state, raft, log, watchHub, requestIds } = coreParts;
   const { member } = state;
   const requesters = new Requesters();
+  const live = new LiveOptions(options);
 
   const flows = new Flows(state);
   const emit = (message: FromCore): void => {
@@ -187,7 +193,7 @@ export function openCore(
   const heartbeats = new HeartbeatMonitor(options.raft, ports);
   const apiStateReporter = new ApiStateReporter(
     { state, progress, leadership, stall, availability: machine, emit },
-    { quotaBytes: options.store.quotaBytes },
+    live,
     ports,
   );
 
@@ -206,7 +212,7 @@ export function openCore(
   const applyMonitor = new ApplyMonitor({ raft, readIndexQueue }, ports);
   const memberConditions: MemberConditions = new MemberConditions(
     { state, log, progress, leadership, stall, stages, peerRequests, otherMembers, watchHub, availability: machine },
-    options,
+    live,
     ports,
   );
   // `claimed` is called when the witness has made this member a quorum by itself, and `releasing` before that ends.
@@ -239,6 +245,7 @@ export function openCore(
   return {
     ...coreParts,
     options,
+    live,
     ports,
     emit,
     inputQueue,
@@ -280,6 +287,10 @@ export function openCore(
     changeMembers: new ChangeMembers(
       { state, proposals, requests, requesters, otherMembers, voters: () => witness.voters },
       options.bootstrap,
+      ports,
+    ),
+    valueChanges: new ValueChanges(
+      { state, requestIds, proposals, requests, requesters, headers, capabilities, otherMembers },
       ports,
     ),
     storeInternals: state.mvcc,

@@ -136,6 +136,7 @@ export function openReplicationParts(
       scheduler: core.scheduler,
       flows: core.flows,
       requesters: core.requesters,
+      live: core.live,
       leaseKeys: requestParts.leaseKeys,
       writes: requestParts.writes,
       proposals,

@@ -85,7 +85,7 @@ export function openRequestParts(
     options,
     ports,
   );
-  const spaceAlarm = new SpaceAlarm({ state, proposals }, { ...options.store, ...options.limits }, ports);
+  const spaceAlarm = new SpaceAlarm({ state, proposals, live: core.live }, options.limits, ports);
 
   const promoteLearner = new PromoteLearner(
     {

@@ -27,6 +27,8 @@ export {
   MemberLoad,
   MigrationFinish,
   MigrationMember,
+  NamedValueChange,
+  NamedValueChanges,
   PeerCondition,
   PrefixLoad,
   PrefixUsage,

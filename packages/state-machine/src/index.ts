@@ -45,6 +45,7 @@ export {
   type MemberRequest,
 } from "./state/member-change.js";
 export { Membership, memberToWire, type WitnessAddress } from "./state/membership.js";
+export { type NamedValue, NamedValues, type ValueKind } from "./state/named-values.js";
 export { loadAuth } from "./state/stored-auth.js";
 export { loadLeases } from "./state/stored-leases.js";
 export { type MigrationFault, MigrationStop } from "./state/migration-stop.js";

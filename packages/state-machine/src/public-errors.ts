@@ -162,6 +162,8 @@ export const publicErrors = {
     status: Code.FailedPrecondition,
     message: 'quorate: a cluster with a witness cannot have a third voter; run "quoratectl witness remove" first',
   },
+  "server/bad-value": { status: Code.InvalidArgument, message: "quorate: invalid setting or quota" },
+  "server/change-refused": { status: Code.FailedPrecondition, message: "quorate: cannot change the setting or quota" },
   "server/witness-refused": { status: Code.FailedPrecondition, message: "quorate: cannot change the witness" },
   "server/too-many-learners": {
     status: Code.FailedPrecondition,
@@ -277,6 +279,8 @@ export function publicError(fault: Fault): PublicError {
     fault.code === "server/response-lost" ||
     fault.code === "server/repair-refused" ||
     fault.code === "server/witness-refused" ||
+    fault.code === "server/bad-value" ||
+    fault.code === "server/change-refused" ||
     fault.code === "server/bad-usage-request" ||
     fault.code === "mvcc/corrupt" ||
     ((fault.code === "mvcc/no-space" || fault.code === "mvcc/io") && fault.isIncomplete === true) ||

@@ -59,6 +59,9 @@ export type ServerFault =
   | { code: "server/too-many-learners" }
   | { code: "server/third-voter" }
   | { code: "server/witness-refused"; reason: string }
+  /** A cluster setting or a quota is invalid, or cannot be changed now. */
+  | { code: "server/bad-value"; reason: string }
+  | { code: "server/change-refused"; reason: string }
   | { code: "server/learner-not-ready" }
   | { code: "server/promote-at-leader" }
   | { code: "server/not-enough-started" }

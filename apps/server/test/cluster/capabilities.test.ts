@@ -11,7 +11,7 @@ function build(status: Partial<PeerStatus>) {
 }
 
 it("declares all that 0.7.0 looks for", () => {
-  expect(build({}).own).toEqual(["leader-lease", "load-reports", "witness"]);
+  expect(build({}).own).toEqual(["leader-lease", "load-reports", "witness", "named-values"]);
 });
 
 it.each<[string, Partial<PeerStatus>, string]>([

@@ -22,6 +22,7 @@ import {
 } from "@quorate/state-machine";
 import type { CoreOptions, CorePorts } from "../contract/core-options.js";
 import type { ChangeRecorder, LogGuard } from "../contract/feature.js";
+import type { LiveOptions } from "../contract/live-options.js";
 import type { ApplyProgress } from "../contract/apply-progress.js";
 import type { PendingRequests } from "../contract/pending-requests.js";
 import type { Requesters } from "../contract/requesters.js";
@@ -49,6 +50,7 @@ import { whenCompacted } from "./compaction-response.js";
 import { AlarmLog } from "./alarm-log.js";
 import { ApplyQueue } from "./apply-queue.js";
 import { logAuthChange } from "./log-auth-change.js";
+import { logValueChanges } from "./log-value-changes.js";
 import { touchedKeys } from "./touched-keys.js";
 import { traceField } from "../tracing/sampled.js";
 
@@ -72,6 +74,7 @@ const quotaCheckedFields: ReadonlySet<number> = new Set([EntryField.put, EntryFi
 
 type ApplierDependencies = Readonly<{
   state: MemberState;
+  live: LiveOptions;
   raft: RaftNode;
   log: MemoryLog;
   ids: RequestIds;
@@ -120,7 +123,7 @@ type ApplierDependencies = Readonly<{
  */
 export class Applier {
   readonly #dependencies: ApplierDependencies;
-  readonly #options: Pick<CoreOptions, "store" | "limits" | "bootstrap">;
+  readonly #options: Pick<CoreOptions, "limits" | "bootstrap">;
   readonly #alarmLog: AlarmLog;
   readonly #ports: CorePorts;
   readonly #queue: ApplyQueue;
@@ -134,11 +137,7 @@ export class Applier {
     this.#ports.observe.changedPart?.(changes);
   };
 
-  constructor(
-    dependencies: ApplierDependencies,
-    options: Pick<CoreOptions, "store" | "limits" | "bootstrap">,
-    ports: CorePorts,
-  ) {
+  constructor(dependencies: ApplierDependencies, options: Pick<CoreOptions, "limits" | "bootstrap">, ports: CorePorts) {
     this.#dependencies = dependencies;
     this.#options = options;
     this.#ports = ports;
@@ -353,6 +352,8 @@ export class Applier {
     } else if (view.field === EntryField.alarm) {
       this.#alarmLog.applied(state.alarms, this.#requesterOf(applying));
       spaceAlarm.applied();
+    } else if (view.field === EntryField.namedValues) {
+      logValueChanges(this.#ports.logger, entry.data, view, this.#requesterOf(applying));
     }
     if (!isAwaited) return;
     const { response } = outcome;
@@ -386,6 +387,7 @@ export class Applier {
   #respond(view: EntryView, data: Uint8Array, response: ApplyResponse): void {
     const { requests, state, logins } = this.#dependencies;
     if (view.field === EntryField.authenticate) return logins.applied(view.serial, response);
+    if (view.field === EntryField.namedValues) return requests.valuesChanged(view.serial);
     if (view.field === EntryField.compaction) {
       const dependencies = { mvcc: state.mvcc, requests };
       whenCompacted(dependencies, { data, view }, () => sendResponse(requests, view.serial, response), this.#ports);
@@ -393,7 +395,7 @@ export class Applier {
   }
 
   #isOverQuota(requestBytes: number): boolean {
-    const quota = this.#options.store.quotaBytes;
+    const quota = this.#dependencies.live.quotaBytes;
     if (quota === undefined) return false;
     return (
       quotaUsage(this.#dependencies.state.mvcc, this.#dependencies.progress) + putOverheadBytes + requestBytes >= quota

@@ -47,7 +47,7 @@ export class MemberConditions {
   readonly leaderHistory: LeaderHistory;
   readonly #dependencies: ConditionDependencies;
   readonly #ports: ConditionPorts;
-  readonly #quotaBytes: number;
+  readonly #live: Readonly<{ quotaBytes: number | undefined }>;
   readonly #shortages: Shortages;
   readonly #fieldProviders: (() => Partial<MemberCondition>)[] = [];
   #tickedMs: number | undefined;
@@ -55,14 +55,14 @@ export class MemberConditions {
 
   constructor(
     dependencies: ConditionDependencies,
-    options: { store: { quotaBytes: number | undefined } },
+    live: Readonly<{ quotaBytes: number | undefined }>,
     ports: ConditionPorts,
   ) {
     this.#dependencies = dependencies;
     this.#ports = ports;
     this.leaderHistory = new LeaderHistory(dependencies.state.member, ports);
     this.#shortages = new Shortages(ports);
-    this.#quotaBytes = options.store.quotaBytes ?? 0;
+    this.#live = live;
     dependencies.peerRequests.register(PeerRequestKind.condition, async () => MemberCondition.encode(this.own()));
   }
 
@@ -139,7 +139,7 @@ export class MemberConditions {
       syncMedianUs: microseconds(syncs.medianMs),
       syncMaxUs: microseconds(syncs.maxMs),
       databaseBytes: BigInt(databaseBytesOf(state.mvcc)),
-      quotaBytes: BigInt(this.#quotaBytes),
+      quotaBytes: BigInt(this.#live.quotaBytes ?? 0),
       slowWatchers: BigInt(watches.slowWatchers),
       pendingEvents: BigInt(watches.pendingEvents),
       diskFull: this.#ports.hasFreeSpace?.() === false,

@@ -11,6 +11,8 @@ export interface RequestOwner {
   cancel?(serial: number): void;
   /** The caller has consumed the previous chunk of a streamed response, and is ready for the next. */
   pull?(serial: number): void;
+  /** The change of settings or quotas that the owner has proposed is applied. The owner must respond. */
+  valuesChanged?(): void;
   /** The request has timed out. The owner must fail it with an error that gives the cause. */
   timeOut?(serial: number, waitedMs: number): void;
 }
@@ -99,6 +101,10 @@ export class PendingRequests {
     this.#end(serial);
     owner?.cancel?.(serial);
     return owner !== undefined;
+  }
+
+  valuesChanged(serial: number): void {
+    this.#owners.get(serial)?.valuesChanged?.();
   }
 
   pull(serial: number): void {

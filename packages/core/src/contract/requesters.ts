@@ -17,6 +17,10 @@ export class Requesters {
     if (this.#bySerial.size > requestsMax) this.#bySerial.delete(this.#bySerial.keys().next().value as number);
   }
 
+  userOf(serial: number): string | undefined {
+    return this.#bySerial.get(serial)?.user;
+  }
+
   /**
    * @param serial undefined if another member received the request.
    * @param entryUser the user that the log entry names, whom every member knows.

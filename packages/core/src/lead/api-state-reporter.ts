@@ -25,19 +25,19 @@ type ReportDependencies = Readonly<{
 /** Sends the API layer the state that it needs to validate requests, whenever that state has changed. */
 export class ApiStateReporter {
   readonly #dependencies: ReportDependencies;
-  readonly #quotaBytes: number | undefined;
+  readonly #live: Readonly<{ quotaBytes: number | undefined }>;
   readonly #hasFreeSpace: () => boolean;
   readonly #memory: MemoryGauge | undefined;
   #lastReported: ApiState | undefined;
 
   constructor(
     dependencies: ReportDependencies,
-    options: { quotaBytes: number | undefined },
+    live: Readonly<{ quotaBytes: number | undefined }>,
     ports: { hasFreeSpace?: (() => boolean) | undefined; memoryGauge?: MemoryGauge | undefined },
   ) {
     this.#memory = ports.memoryGauge;
     this.#dependencies = dependencies;
-    this.#quotaBytes = options.quotaBytes;
+    this.#live = live;
     this.#hasFreeSpace = ports.hasFreeSpace ?? (() => true);
   }
 
@@ -49,7 +49,7 @@ export class ApiStateReporter {
       isLearner: membership.get(member)?.isLearner ?? false,
       isAuthEnabled: auth.isEnabled,
       databaseBytes: quotaUsage(mvcc, progress),
-      quotaBytes: this.#quotaBytes,
+      quotaBytes: this.#live.quotaBytes,
       applyBacklog: progress.backlog,
       hasFreeSpace: this.#hasFreeSpace(),
       hasMemory: this.#memory?.pressure() !== "critical",

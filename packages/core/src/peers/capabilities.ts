@@ -17,6 +17,8 @@ const names = [
   "load-reports",
   /** It applies the addition and removal of a witness, and can claim there the right to continue alone. */
   "witness",
+  /** It stores and enforces the cluster's settings and quotas. */
+  "named-values",
 ] as const;
 
 export type Capability = (typeof names)[number];

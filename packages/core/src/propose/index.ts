@@ -1,2 +1,3 @@
 export { ForwardedProposals } from "./forwarded-proposals.js";
 export { Proposals } from "./proposals.js";
+export type { ValueChange } from "./value-changes.js";

@@ -10,7 +10,7 @@ import type { Proposals } from "./proposals.js";
 export class SpaceAlarm {
   readonly #state: MemberState;
   readonly #proposals: Proposals;
-  readonly #quotaBytes: number | undefined;
+  readonly #live: Readonly<{ quotaBytes: number | undefined }>;
   readonly #timeoutMs: number;
   readonly #clock: Clock;
   readonly #logger: Logger;
@@ -18,13 +18,13 @@ export class SpaceAlarm {
   #pendingUntilMs = -Infinity;
 
   constructor(
-    dependencies: { state: MemberState; proposals: Proposals },
-    options: { quotaBytes: number | undefined; requestTimeoutMs: number },
+    dependencies: { state: MemberState; proposals: Proposals; live: Readonly<{ quotaBytes: number | undefined }> },
+    options: { requestTimeoutMs: number },
     ports: { clock: Clock; logger: Logger },
   ) {
     this.#state = dependencies.state;
     this.#proposals = dependencies.proposals;
-    this.#quotaBytes = options.quotaBytes;
+    this.#live = dependencies.live;
     this.#timeoutMs = options.requestTimeoutMs;
     this.#clock = ports.clock;
     this.#logger = ports.logger;
@@ -34,7 +34,7 @@ export class SpaceAlarm {
     const nowMs = this.#clock.monotonicMs();
     if (nowMs < this.#pendingUntilMs) return;
     this.#pendingUntilMs = nowMs + this.#timeoutMs;
-    this.#logger.warn("message exceeded backend quota; raising alarm", { "quota-size-bytes": this.#quotaBytes });
+    this.#logger.warn("message exceeded backend quota; raising alarm", { "quota-size-bytes": this.#live.quotaBytes });
     const alarm = { action: AlarmAction.ACTIVATE, memberID: this.#state.member, alarm: AlarmType.NOSPACE };
     this.#proposals.proposeInternal(EntryField.alarm, AlarmRequest.encode(alarm));
   }

@@ -8,6 +8,7 @@ import {
   type MembershippbClusterVersionSetRequest as ClusterVersionSetRequest,
   type MembershippbDowngradeInfoSetRequest as DowngradeInfoSetRequest,
 } from "@quorate/proto";
+import type { NamedValueChanges } from "@quorate/proto/internal";
 import { type ApplyContext, headerAt, type MemberState, type Outcome, reject } from "../state/replicated-state.js";
 import { encodeDowngradeResponse } from "../wire/downgrade-response.js";
 import { MessageBuilder } from "../wire/message-builder.js";
@@ -37,6 +38,15 @@ export function applyAlarm(state: MemberState, request: AlarmRequest, context: A
   const message = new MessageBuilder().raw(headerAt(state, committed.revision, context.term));
   for (const alarm of responseAlarms) message.bytes(2, AlarmMemberCodec.encode(alarm));
   return { kind: "done", response: message.take(), committed };
+}
+
+/** Changes settings and quotas. It is never rejected, because members of 0.7.0 apply the entry as a no-op. */
+export function applyNamedValues(state: MemberState, request: NamedValueChanges, context: ApplyContext): Outcome {
+  const txn = beginTransaction(state, context);
+  state.namedValues.apply(txn, request, context.index);
+  const committed = txn.commit();
+  state.namedValues.announce();
+  return { kind: "done", response: new Uint8Array(0), committed };
 }
 
 /** Publishes a member's name and client URLs. */

@@ -13,7 +13,7 @@ import {
   PutRequest,
   TxnRequest,
 } from "@quorate/proto";
-import { LeaseWork, MigrationFinish } from "@quorate/proto/internal";
+import { LeaseWork, MigrationFinish, NamedValueChanges } from "@quorate/proto/internal";
 import {
   checkDeletePermission,
   checkLeasePermission,
@@ -26,7 +26,13 @@ import { type ApplyContext, type KvOutcome, type MemberState, reject } from "../
 import { EntryField, type EntryView } from "../wire/entry-codec.js";
 import { loggedDepthMax } from "../wire/normalize-message.js";
 import { applyAuth, isAuthField } from "./apply-auth.js";
-import { applyAlarm, applyClusterVersion, applyDowngrade, applyMemberAttributes } from "./apply-cluster.js";
+import {
+  applyAlarm,
+  applyClusterVersion,
+  applyDowngrade,
+  applyMemberAttributes,
+  applyNamedValues,
+} from "./apply-cluster.js";
 import { applyLeaseCheckpoint, applyMigrationFinish, applyNothing, applyV2Request } from "./apply-etcd-entries.js";
 import { applyCompaction, applyDeleteRange, applyPut, applyTxn } from "./apply-kv.js";
 import { applyLeaseGrant, applyLeaseRevoke, applyLeaseWork } from "./apply-lease.js";
@@ -107,8 +113,9 @@ export function applyRequest(
     case EntryField.v2:
       return applyV2Request(state, data, context);
     case EntryField.range:
-    case EntryField.downgradeVersionTest:
       return applyNothing(state, context);
+    case EntryField.namedValues:
+      return applyNamedValues(state, NamedValueChanges.decode(data, start, end), context);
     case EntryField.migrationFinish:
       return applyMigrationFinish(state, MigrationFinish.decode(data, start, end), context);
     default:

@@ -10,6 +10,7 @@ import type { DeferredResponse } from "../wire/response-writer.js";
 import { AlarmTable } from "./alarm-table.js";
 import { EtcdCompatibility, type StoredMigration } from "./etcd-compatibility.js";
 import { Membership } from "./membership.js";
+import { NamedValues } from "./named-values.js";
 import { OperationCounts } from "./operation-counts.js";
 import { restoreAuth } from "./stored-auth.js";
 import { loadLeases } from "./stored-leases.js";
@@ -22,6 +23,8 @@ export type MemberState = Readonly<{
   lessor: Lessor;
   auth: AuthStore;
   alarms: AlarmTable;
+  /** The cluster's settings and quotas. */
+  namedValues: NamedValues;
   membership: Membership;
   /** What this member must do differently while the cluster migrates from etcd. */
   compatibility: EtcdCompatibility;
@@ -124,7 +127,7 @@ type StartupState = Readonly<{
 
 /** Reads the state from the database, and fills the empty `lessor` and `auth`. */
 export function loadState(
-  parts: Omit<MemberState, "alarms" | "membership" | "compatibility" | "headers" | "operations">,
+  parts: Omit<MemberState, "alarms" | "namedValues" | "membership" | "compatibility" | "headers" | "operations">,
   { knownMembers, forceRemoved = [], migration }: StartupState = {},
 ): MemberState {
   const { cluster, member, mvcc, lessor, auth } = parts;
@@ -135,6 +138,7 @@ export function loadState(
   return {
     ...parts,
     alarms: new AlarmTable(mvcc),
+    namedValues: new NamedValues(mvcc),
     membership,
     compatibility: new EtcdCompatibility(membership, mvcc, migration),
     headers: new HeaderWriter(cluster, member),
@@ -143,10 +147,11 @@ export function loadState(
 }
 
 /** A snapshot has replaced the database: everything that is kept in memory of it is read again. */
-export function reloadState({ mvcc, lessor, auth, alarms, membership, compatibility }: MemberState): void {
+export function reloadState({ mvcc, lessor, auth, alarms, namedValues, membership, compatibility }: MemberState): void {
   lessor.restore(loadLeases(mvcc));
   restoreAuth(auth, mvcc);
   alarms.reload(mvcc);
   membership.reload(mvcc);
   compatibility.reload(mvcc);
+  namedValues.reload(mvcc);
 }

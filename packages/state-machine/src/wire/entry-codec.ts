@@ -40,7 +40,8 @@ export const EntryField = {
   clusterVersionSet: 1300,
   clusterMemberAttrSet: 1301,
   downgradeInfoSet: 1302,
-  downgradeVersionTest: 9900,
+  /** etcd's `downgradeVersionTest`, a no-op. It also carries `NamedValueChanges`, so that 0.7.0 can skip those. */
+  namedValues: 9900,
   leaseWork: 20000,
   migrationFinish: 20001,
 } as const;

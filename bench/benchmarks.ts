@@ -27,6 +27,7 @@ const rows: readonly (readonly [name: string, file: string, measures: string, sh
   ["neighbors", "neighbors/main.ts", "a well-behaved client beside a noisy one", "--scenarios puts --seconds 1 --keys 1000", ["go"]],
   ["pods", "pods/main.ts", "gigabytes of Kubernetes pods, and maintenance on them", "--pods 10000 --pod-bytes 500 --phases list", ["go"]],
   ["control-plane", "control-plane/main.ts", "the store's cost under a Kubernetes control plane", "--nodes 1 --seconds 2", plane],
+  ["kubernetes-capacity", "kubernetes-capacity/main.ts", "the cost of a write under a model of thousands of nodes", "--nodes 100 --seconds 2 --runs 1 --floor --allocations", ["go", "openssl", "ip"]],
 
   ["gray-failures", "gray-failures/main.ts", "downtime while one member or link is faulty", "--scenarios quiet --warm-up 2s --fault 6s", network],
   ["diagnosis", "diagnosis/main.ts", "how often findings and traces name the causes of random faults", "--seeds 3 --fault 3", [...network, "openssl", "cgroups"]],

@@ -13,6 +13,7 @@ import {
   makeCertificates,
   makeIdentity,
   makeKubeconfig,
+  type MemberOptions,
   type MemberProcess,
   ProgramProcess,
   startApiServer,
@@ -86,6 +87,7 @@ export async function startStore(
   binary: string,
   { members: size, limits }: Pick<Scenario, "members" | "limits">,
   { directory, cleanup }: Place,
+  { flags = [], environment }: Pick<MemberOptions, "flags" | "environment"> = {},
 ): Promise<Pick<Plane, "members" | "probeUrls">> {
   const probeUrls: string[] = [];
   while (probeUrls.length < size) probeUrls.push(`http://127.0.0.1:${await findFreePort()}`);
@@ -93,7 +95,8 @@ export async function startStore(
     size,
     scheme: "https",
     peerScheme: "https",
-    flags: kubeadmFlags(directory),
+    flags: [...kubeadmFlags(directory), ...flags],
+    environment,
     optionsOf: (name, index) => ({
       binary: cleanup
         .adopt(new ControlGroup(limits), (group) => group.remove())

@@ -7,10 +7,15 @@ import { Server } from "../server.mjs";
 
 const probe = pathToFileURL(join(import.meta.dirname, "probe.mjs")).href;
 
+/** The variables that load the probe into a member. Its socket is in `directory`. */
+export function probeEnvironment(directory) {
+  return { NODE_OPTIONS: `--import ${probe}`, QUORATE_BENCH_PROBE: join(directory, "probe") };
+}
+
 /** Members of Quorate, not yet started, that answer `askProbe`. */
 export function serverWithProbe(members = 1) {
   const server = new Server("quorate", checkoutLauncher, { members });
-  server.environment = { NODE_OPTIONS: `--import ${probe}`, QUORATE_BENCH_PROBE: join(server.directory, "probe") };
+  server.environment = probeEnvironment(server.directory);
   return server;
 }
 

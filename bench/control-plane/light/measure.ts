@@ -1,7 +1,6 @@
 // Runs a lightly loaded and an idle cluster of each store, and of Node's floor, at the same time.
 import assert from "node:assert/strict";
-import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
-import { stripTypeScriptTypes } from "node:module";
+import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
@@ -9,11 +8,11 @@ import {
   anonymousBytesOf,
   buildGoProgram,
   cpuSecondsOf,
-  findFreePort,
   makeCertificates,
   metricTotal,
-  ProgramProcess,
+  type ProgramProcess,
 } from "@quorate/tests-harness";
+import { run, startFloor } from "../../floor/start.ts";
 import { leadFromFirst, type Place, startProbes, startStore } from "../plane.ts";
 import { type ClusterCost, type Cost, type LightSides, type SideCost, updatesPerSecond, windows } from "./report.ts";
 
@@ -38,7 +37,7 @@ export async function measureLight(binary: string, peer: string | undefined, sec
     return { loaded: loaded as ClusterCost, idle: idle as ClusterCost };
   };
   const stores = [binary, ...(peer === undefined ? [] : [peer])].map((one) => storeOf(one, load));
-  const [floor, quorate, ofPeer] = await allEnded([startFloor, ...stores].map(measureSide));
+  const [floor, quorate, ofPeer] = await allEnded([startLightFloor, ...stores].map(measureSide));
   return { quorate: quorate as SideCost, peer: ofPeer, floor: floor as SideCost };
 }
 
@@ -82,13 +81,6 @@ async function measureProcess(pid: number | undefined, seconds: number): Promise
   };
 }
 
-function run(program: string, words: readonly (string | number)[], { directory, cleanup }: Place): ProgramProcess {
-  const started = new ProgramProcess({ program, words: words.map(String), directory });
-  cleanup.defer(async () => void (await started.stop("SIGKILL")));
-  started.start();
-  return started;
-}
-
 function storeOf(binary: string, load: string): StartCluster {
   return async (place) => {
     const { members, probeUrls } = await startStore(binary, { members: 3, limits: {} }, place);
@@ -109,23 +101,7 @@ function storeOf(binary: string, load: string): StartCluster {
   };
 }
 
-async function startFloor(place: Place): Promise<Running> {
-  const floor = (...words: (string | number)[]) => run(process.execPath, [floorScript(place), ...words], place);
-  const listening = async (role: string, port: number, ...others: number[]): Promise<ProgramProcess> => {
-    const member = floor(role, port, ...others);
-    await member.waitForPort(port);
-    return member;
-  };
-  const [port, ...followerPorts] = [await findFreePort(), await findFreePort(), await findFreePort()];
-  const followers = await Promise.all(followerPorts.map((one) => listening("follower", one)));
-  const members = [await listening("leader", port, ...followerPorts), ...followers];
-  return { members, startLoad: () => floor("client", port, updatesPerSecond), check: async () => {} };
-}
-
-/** Writes the floor as JavaScript, because stripping its types would take each process more memory than its work. */
-function floorScript({ directory }: Place): string {
-  const path = join(directory, "floor.mjs");
-  if (!existsSync(path))
-    writeFileSync(path, stripTypeScriptTypes(readFileSync(join(import.meta.dirname, "floor.ts"), "utf8")));
-  return path;
+async function startLightFloor(place: Place): Promise<Running> {
+  const { members, startClient } = await startFloor(join(import.meta.dirname, "floor.ts"), place);
+  return { members, startLoad: () => startClient(1, updatesPerSecond), check: async () => {} };
 }

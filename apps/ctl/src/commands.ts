@@ -9,6 +9,7 @@ import { lock } from "./commands/concurrency/lock.js";
 import { backup } from "./commands/backup.js";
 import { defrag } from "./commands/defrag.js";
 import { del } from "./commands/del.js";
+import { config } from "./commands/config.js";
 import { diagnose } from "./commands/diagnose.js";
 import { downgrade } from "./commands/downgrade.js";
 import { du } from "./commands/du.js";
@@ -78,6 +79,7 @@ Examples (add --endpoints=<host>:2379 for a remote member):
       certificates,
       migration,
       witness,
+      config,
       trace,
       log,
       diff,

@@ -70,6 +70,8 @@ export const methodEffects = {
   "/quoratepb.Insight/Traces": "read",
   "/quoratepb.Migration/Finish": "write",
   "/quoratepb.Migration/Status": "read",
+  "/quoratepb.Settings/Change": "write",
+  "/quoratepb.Settings/List": "read",
   "/quoratepb.Witness/Add": "write",
   "/quoratepb.Witness/Remove": "write",
   "/quoratepb.Witness/Status": "read",

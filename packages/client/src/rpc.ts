@@ -84,6 +84,9 @@ export const rpcs = {
     proto.MigrationFinishRequest,
     proto.MigrationFinishResponse,
   ]),
+  /** Quorate's own: cluster settings. */
+  settingsList: rpc("/quoratepb.Settings/List", () => [proto.SettingsListRequest, proto.SettingsResponse]),
+  settingsChange: rpc("/quoratepb.Settings/Change", () => [proto.SettingsChangeRequest, proto.SettingsResponse]),
   /** Quorate's own: the witness. */
   witnessAdd: rpc("/quoratepb.Witness/Add", () => [proto.WitnessAddRequest, proto.WitnessAddResponse]),
   witnessRemove: rpc("/quoratepb.Witness/Remove", () => [proto.WitnessRemoveRequest, proto.WitnessRemoveResponse]),

@@ -19,7 +19,7 @@ import { ResponseHeaders } from "./contract/response-headers.js";
 import type { FromCore } from "./contract/core-link.js";
 import { type CoreOptions, type CorePorts, schedulingOf } from "./contract/core-options.js";
 import { InputQueue } from "./contract/input-queue.js";
-import { LiveOptions } from "./contract/live-options.js";
+import { LiveOptions, storeLimitsOf } from "./contract/live-options.js";
 import { ApplyProgress } from "./contract/apply-progress.js";
 import { Requesters } from "./contract/requesters.js";
 import { PendingRequests } from "./contract/pending-requests.js";
@@ -145,7 +145,9 @@ export function openCore(
   const { state, raft, log, watchHub, requestIds } = coreParts;
   const { member } = state;
   const requesters = new Requesters();
-  const live = new LiveOptions(options);
+  const live = new LiveOptions(options, (quotaBytes) => {
+    state.mvcc.owner.limits = storeLimitsOf(quotaBytes);
+  });
 
   const flows = new Flows(state);
   const emit = (message: FromCore): void => {

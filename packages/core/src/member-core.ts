@@ -101,6 +101,11 @@ export class MemberCore implements CoreLink {
     return this.#core;
   }
 
+  /** The options that cluster settings can change. */
+  get live(): Core["live"] {
+    return this.#core.live;
+  }
+
   /** Open watch streams. */
   get watchStreams(): number {
     return this.#requestParts.watches.streamCount;

@@ -4,10 +4,12 @@ import { diagnosisRpcs } from "./diagnosis/rpcs.js";
 import { integrityRpcs } from "./integrity/rpcs.js";
 import { maintenanceRpcs } from "./maintenance/rpcs.js";
 import { migrationRpcs } from "./migration/rpcs.js";
+import { settingsRpcs } from "./settings/rpcs.js";
 import { usageRpcs } from "./usage/rpcs.js";
 import { witnessRpcs } from "./witness/rpcs.js";
 
 const rpcsByFeature = {
+  settings: settingsRpcs,
   maintenance: maintenanceRpcs,
   diagnosis: diagnosisRpcs,
   backup: backupRpcs,

@@ -13,6 +13,8 @@ import type { CorruptionCheck } from "./maintenance/corruption-check.js";
 import { openMaintenance } from "./maintenance/feature.js";
 import type { OriginRecord } from "./origin/origin-check.js";
 import { Migration, type OpenMigration } from "./migration/feature.js";
+import type { SettingsCatalog } from "./settings/catalog.js";
+import { openSettings } from "./settings/feature.js";
 import { openUsage } from "./usage/feature.js";
 import type { LoadPeriod } from "./usage/load-period.js";
 import { openWitnessFeature } from "./witness/feature.js";
@@ -50,6 +52,7 @@ type FeatureDependencies = Readonly<{
   origin: OriginRecord;
   /** Present for a member that is migrating from etcd. */
   openMigration: OpenMigration | undefined;
+  settingsCatalog: SettingsCatalog;
   createBackup: BackupDependencies["create"];
 }> &
   IntegrityDependencies;
@@ -59,17 +62,20 @@ export function openFeatures(
   core: Core,
   dependencies: FeatureDependencies,
 ): Readonly<{ features: Features; access: FeatureAccess }> {
+  // This comes first, so that the other features begin with the cluster's settings.
+  const settings = openSettings(core, dependencies.settingsCatalog);
   const maintenance = openMaintenance(core, dependencies.origin);
   const migration = new Migration(core, dependencies.openMigration);
   const usage = openUsage(core);
   const witness = openWitnessFeature(core);
   const diagnosis = openDiagnosis(core, async (members) => [
+    ...settings.findings(members),
     ...witness.status.findings(members),
     ...(await usage.findings(members)),
   ]);
   const backup = openBackupFeature(core, { create: dependencies.createBackup, departures: migration.departures });
   const integrity = openIntegrity(core, dependencies);
-  const opened: OpenedFeatures = { maintenance, diagnosis, backup, migration, integrity, usage, witness };
+  const opened: OpenedFeatures = { settings, maintenance, diagnosis, backup, migration, integrity, usage, witness };
   const { originCheck, corruptionCheck } = maintenance;
   core.memberConditions.include(() => {
     // The generation, a hash of the cluster's first request, tells apart clusters with the same IDs. It is not reported

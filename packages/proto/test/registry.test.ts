@@ -102,7 +102,13 @@ describe("services", () => {
 
   it("are etcd's, gRPC's health service and our own", () => {
     const known = all((one) => one.services).map(([name]) => name);
-    const own = ["grpc.health.v1.Health", "quoratepb.Insight", "quoratepb.Migration", "quoratepb.Witness"];
+    const own = [
+      "grpc.health.v1.Health",
+      "quoratepb.Insight",
+      "quoratepb.Migration",
+      "quoratepb.Settings",
+      "quoratepb.Witness",
+    ];
     expect([...services.keys()].sort()).toEqual([...known, ...own].sort());
   });
 

@@ -24,6 +24,8 @@ export type LoggerOptions = Readonly<{
 
 /** The logger of an app. Packages see only `Logger`. */
 export interface AppLogger extends Logger {
+  /** The lowest level that is written. It is shared with all `named` loggers. */
+  level: LogLevel;
   /** A broken invariant: the process is about to end with exit code 2. */
   panic(message: string, fields?: LogFields): void;
   /**
@@ -67,7 +69,7 @@ export function createLogger(options: LoggerOptions, ports: LogOutputPorts = {})
   // pino serializes each record as a line of JSON, and writes it to `stream`.
   const lines = pino(
     {
-      level: options.level,
+      level: logLevels[0],
       customLevels: values,
       useOnlyCustomLevels: true,
       base: null,
@@ -78,7 +80,7 @@ export function createLogger(options: LoggerOptions, ports: LogOutputPorts = {})
     stream,
   );
   const sampler = new LogSampler();
-  const threshold = logLevels.indexOf(options.level);
+  let threshold = logLevels.indexOf(options.level);
   const log = (
     level: LogLevel,
     name: string | undefined,
@@ -104,6 +106,13 @@ export function createLogger(options: LoggerOptions, ports: LogOutputPorts = {})
   };
   const named = (name: string | undefined): AppLogger => {
     const logger: AppLogger = {
+      get level() {
+        return logLevels[threshold] as LogLevel;
+      },
+      set level(level) {
+        checkOneOf(level, "level", logLevels);
+        threshold = logLevels.indexOf(level);
+      },
       debug: (message, fields) => log("debug", name, logger.debug, message, fields),
       info: (message, fields) => log("info", name, logger.info, message, fields),
       warn: (message, fields) => log("warn", name, logger.warn, message, fields),

@@ -33,15 +33,21 @@ const linkedSpans: ReadonlySet<string> = new Set(["core.keep-alive", "core.lease
  * A request is decided once, at its server span: inner spans follow their parent, on other members too.
  */
 export class TraceSampler implements Sampler {
-  readonly #ratio: number;
-  readonly #isParentBased: boolean;
-  readonly #byRatio: Sampler;
-  readonly #byParent: Sampler;
+  readonly #logger: Logger;
+  #ratio = 0;
+  #isParentBased = true;
+  #byRatio: Sampler = always;
+  #byParent: Sampler = always;
 
   constructor(perMillion: number, logger: Logger) {
+    this.#logger = logger;
+    this.setRate(perMillion);
+  }
+
+  setRate(perMillion: number): void {
     // The settings that follow from the configured rate. The environment is read only if that rate is not positive.
     const given = { ratio: Math.min(Math.max(perMillion, 0), million) / million, isParentBased: true };
-    const { ratio, isParentBased } = (perMillion > 0 ? undefined : readEnvironment(logger)) ?? given;
+    const { ratio, isParentBased } = (perMillion > 0 ? undefined : readEnvironment(this.#logger)) ?? given;
     this.#ratio = ratio;
     this.#isParentBased = isParentBased;
     this.#byRatio = new TraceIdRatioBasedSampler(ratio);

@@ -52,6 +52,7 @@ export async function startExport(options: TracingOptions, logger: Logger): Prom
     addAttributes(source) {
       attributeSource = source;
     },
+    setSamplingRate: (perMillion) => sampler.setRate(perMillion),
     flush: () => provider.forceFlush(),
     // An unreachable collector must not keep a member from stopping. Losing its spans is acceptable.
     shutdown: () => provider.shutdown().catch(() => {}),

@@ -30,6 +30,8 @@ export interface Tracing {
   contextOf(get: (name: string) => string | undefined): Context;
   /** Sets the function that gives further attributes to each sampled span when it ends. It gets those that the span has. */
   addAttributes(source: (attributes: Attributes) => Attributes): void;
+  /** Changes `samplingPerMillion`. */
+  setSamplingRate(perMillion: number): void;
   /** Exports the spans that have ended so far. */
   flush(): Promise<void>;
   /** Sends what is left, then stops. Resolves also when the collector cannot be reached. */

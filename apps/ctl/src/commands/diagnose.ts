@@ -71,6 +71,7 @@ function formsOf(response: DiagnoseResponse, format: CommandFormat): Forms {
       printCauses(page, causesOf(response), format);
       if (response.analysis?.risk) page.line(sanitizeForTerminal(response.analysis.risk));
       if (members.some(({ version }) => version !== "")) page.line(`Versions: ${versionsOf(members)}`);
+      for (const line of settingLines(members)) page.line(sanitizeForTerminal(line));
     },
     json: () => messageJson(DiagnoseResponse.name, response),
     protobuf: () => DiagnoseResponse.encode(response),
@@ -83,6 +84,19 @@ function versionsOf(members: readonly MemberCondition[]): string {
   const groups = Map.groupBy(members, ({ version }) => version || "unknown");
   const texts = [...groups].map(([version, group]) => `${version} (${group.map((one) => one.memberName).join(", ")})`);
   return sanitizeForTerminal(texts.join(", "));
+}
+
+/** Says where each setting comes from, unless it is the default. A cluster without cluster settings gets no lines. */
+function settingLines(members: readonly MemberCondition[]): string[] {
+  const all = members.flatMap(({ memberName, clusterSettings }) =>
+    clusterSettings.map((one) => ({ ...one, memberName })),
+  );
+  if (!all.some(({ source }) => source === "cluster")) return [];
+  const given = all.filter(({ source }) => source !== "default");
+  return [...Map.groupBy(given, ({ name, value, source }) => `Setting ${name}=${value} (${source}`)].map(
+    ([text, group]) =>
+      `${text}${group.length < members.length ? `, at ${group.map((one) => one.memberName).join(", ")}` : ""})`,
+  );
 }
 
 function rowOf(finding: Finding, format: CommandFormat): string[] {

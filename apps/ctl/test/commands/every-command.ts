@@ -42,6 +42,9 @@ const fitting: Readonly<Record<string, readonly string[]>> = {
   "role revoke-permission": ["r", "a"],
   "downgrade validate": ["3.6"],
   "downgrade enable": ["3.6"],
+  "config set": ["log-level", "debug"],
+  "config get": ["log-level"],
+  "config unset": ["log-level"],
   "witness add": ["file:///witness"],
   completion: ["bash"],
 };

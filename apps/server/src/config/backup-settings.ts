@@ -10,17 +10,21 @@ export function backupSettings(
     url: settings["backup-url"],
     lagMaxMs: settings["backup-max-lag"],
     baseEveryMs: settings["backup-base-interval"],
-    retention: {
-      ageMs: settings["backup-retention-age"],
-      count: settings["backup-retention-count"],
-      days: settings["backup-retention-days"],
-      defaulted: [
-        ...(isGiven("backup-retention-age") ? [] : (["ageMs"] as const)),
-        ...(isGiven("backup-retention-days") ? [] : (["days"] as const)),
-      ],
-    },
+    retention: retentionOf(settings, isGiven),
     keyFile: settings["backup-key-file"] || undefined,
     s3: s3Settings(settings),
+  };
+}
+
+export function retentionOf(settings: Settings, isGiven: (name: SettingName) => boolean): BackupSettings["retention"] {
+  return {
+    ageMs: settings["backup-retention-age"],
+    count: settings["backup-retention-count"],
+    days: settings["backup-retention-days"],
+    defaulted: [
+      ...(isGiven("backup-retention-age") ? [] : (["ageMs"] as const)),
+      ...(isGiven("backup-retention-days") ? [] : (["days"] as const)),
+    ],
   };
 }
 
@@ -56,6 +60,10 @@ export function findBackupProblem(settings: Settings): string | undefined {
   }
   if (settings["backup-max-lag"] < 100) return "--backup-max-lag must be at least 100ms";
   if (settings["backup-base-interval"] < 1000) return "--backup-base-interval must be at least 1s";
+  return findRetentionProblem(settings);
+}
+
+export function findRetentionProblem(settings: Settings): string | undefined {
   if (settings["backup-retention-age"] < 0) return "--backup-retention-age must not be negative";
   if (settings["backup-retention-age"] > 0 && settings["backup-retention-age"] < 1000) {
     return "--backup-retention-age must be at least 1s, or 0 for no limit";

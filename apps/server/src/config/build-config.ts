@@ -1,6 +1,6 @@
 import { assert } from "@quorate/common";
-import type { MaintenanceOptions } from "@quorate/core/contract";
 import { backupSettings, s3Settings } from "./backup-settings.js";
+import { localSettingsOf } from "./cluster-settings.js";
 import type { Config, RegistrySettings } from "./config.js";
 import { effectiveDefaults } from "./effective-defaults.js";
 import { type FeatureGate, gateStates } from "./feature-gates.js";
@@ -9,7 +9,8 @@ import { listenerSettings, authenticatesByCertificate } from "./listener-policy.
 import type { LogSettings } from "./log-settings.js";
 import type { SettingName, Settings } from "./settings.js";
 import { startFields } from "./start-fields.js";
-import { bcryptCosts, parseRetention } from "./start-checks.js";
+import { bcryptCosts } from "./start-checks.js";
+import { autoCompactionOf, quotaBytesOf } from "./store-settings.js";
 import { parseTokenConfig, type TokenConfig } from "./token-config.js";
 import { divideMemory } from "./memory-budget.js";
 
@@ -68,7 +69,6 @@ export function buildConfig(
       hostWhitelist: allWhenEmpty(settings["host-whitelist"]),
       isPprofOn: settings["enable-pprof"] || log.level === "debug",
       console: !settings["enable-console"] ? "off" : settings["console-read-only"] ? "read-only" : "on",
-      isDebug: log.level === "debug",
     },
     auth: {
       tokens: tokenConfigOf(settings),
@@ -79,7 +79,7 @@ export function buildConfig(
     metrics: metricsConfig(settings),
     tracing: tracingConfig(settings),
     maintenance: {
-      autoCompaction: autoCompaction(settings),
+      autoCompaction: autoCompactionOf(settings),
       corruptCheckMs: settings["corrupt-check-time"],
       compactHashCheckMs: isGateOn("CompactHashCheck") ? settings["compact-hash-check-time"] : 0,
       downgradeCheckMs: settings["downgrade-check-time"],
@@ -90,6 +90,7 @@ export function buildConfig(
     s3: s3Settings(settings),
     checksDataAtStart: isGateOn("InitialCorruptCheck"),
     gates,
+    localSettings: localSettingsOf(settings, isGiven),
     startLogFields: startFields(settings),
   });
 }
@@ -134,10 +135,9 @@ function raftConfig(settings: Settings): Config["raft"] {
 }
 
 function storeConfig(settings: Settings): Config["store"] {
-  const configuredQuotaBytes = settings["quota-backend-bytes"];
   return {
-    quotaBytes: configuredQuotaBytes < 0 ? undefined : configuredQuotaBytes || effectiveDefaults["quota-backend-bytes"],
-    configuredQuotaBytes,
+    quotaBytes: quotaBytesOf(settings),
+    configuredQuotaBytes: settings["quota-backend-bytes"],
     batchIntervalMs: settings["backend-batch-interval"] || effectiveDefaults["backend-batch-interval"],
     compactionBatchLimit: settings["compaction-batch-limit"] || effectiveDefaults["compaction-batch-limit"],
     compactionSleepMs: settings["compaction-sleep-interval"],
@@ -198,13 +198,6 @@ function serviceNames(settings: Settings): { serviceName: string; instanceId: st
     instanceId: settings["distributed-tracing-instance-id"],
     defaultInstanceId: settings.name,
   };
-}
-
-function autoCompaction(settings: Settings): MaintenanceOptions["autoCompaction"] {
-  const mode = settings["auto-compaction-mode"];
-  const retention = parseRetention(mode, settings["auto-compaction-retention"]);
-  if (typeof retention !== "number" || retention === 0) return { mode: "off" };
-  return mode === "revision" ? { mode: "revision", retention } : { mode: "periodic", retentionMs: retention };
 }
 
 /** The settings have been checked by now. */

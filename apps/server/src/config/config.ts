@@ -14,6 +14,7 @@ import type { SelfSignedCertificate } from "../certificates/self-signed.js";
 import type { LogFields } from "@quorate/common";
 import type { LogSettings } from "./log-settings.js";
 import type { JoinSettings } from "./join-settings.js";
+import type { LocalSettings } from "./cluster-settings.js";
 import type { GateState } from "./feature-gates.js";
 import type { TlsVersion } from "./tls-settings.js";
 import type { TokenConfig } from "./token-config.js";
@@ -153,8 +154,6 @@ export type Config = Readonly<{
     isPprofOn: boolean;
     /** Whether the web console is served, and whether it offers actions that change anything. */
     console: "on" | "read-only" | "off";
-    /** Whether the log level is debug, at which etcd also logs every request. */
-    isDebug: boolean;
   }>;
   auth: Readonly<{
     tokens: TokenConfig;
@@ -180,6 +179,8 @@ export type Config = Readonly<{
   checksDataAtStart: boolean;
   /** The state of each feature gate. */
   gates: readonly GateState[];
+  /** The flags that cluster settings can override. */
+  localSettings: LocalSettings;
   /** The settings as the log line about the start shows them. */
   startLogFields: LogFields;
 }>;

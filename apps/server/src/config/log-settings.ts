@@ -58,7 +58,7 @@ export function parseLogSettings(settings: Settings): ParsedLogSettings {
   return { kind: "log", log: rotation === undefined ? log : { ...log, rotation } };
 }
 
-function parseLevel(name: string): LogLevel | undefined {
+export function parseLevel(name: string): LogLevel | undefined {
   const lower = name === "" ? "info" : name.toLowerCase();
   return lower === "warning" ? "warn" : logLevels.find((level) => level === lower);
 }

@@ -68,11 +68,13 @@ function checkRetention(settings: Settings): StartCheck {
 }
 
 function checkSamplingRate(settings: Settings): StartCheck {
-  const rate = settings["distributed-tracing-sampling-rate"];
-  if (!settings["enable-distributed-tracing"] || (rate >= 0 && rate <= samplingRateMax)) return passed;
-  return failed(
-    rate < 0 ? "tracing sampling rate must be positive" : `tracing sampling rate must be less than ${samplingRateMax}`,
-  );
+  const problem = settings["enable-distributed-tracing"] ? findSamplingRateProblem(settings) : undefined;
+  return problem === undefined ? passed : failed(problem);
+}
+
+export function findSamplingRateProblem({ "distributed-tracing-sampling-rate": rate }: Settings): string | undefined {
+  if (rate < 0) return "tracing sampling rate must be positive";
+  return rate > samplingRateMax ? `tracing sampling rate must be less than ${samplingRateMax}` : undefined;
 }
 
 function checkMetricsListeners(settings: Settings): StartCheck {

@@ -6,6 +6,7 @@ import { gateStates } from "./feature-gates.js";
 import { findJoinProblem } from "./join-settings.js";
 import type { LogLine } from "./log-line.js";
 import { type SettingName, settingNames, type Settings } from "./settings.js";
+import { findCompactionModeProblem } from "./store-settings.js";
 import { isQuoted } from "./stray-characters.js";
 import { parseTlsVersion } from "./tls-settings.js";
 import { memoryLimitMin } from "./memory-budget.js";
@@ -119,11 +120,7 @@ const rules: readonly Rule[] = [
       ? unsetAdvertiseError
       : undefined;
   },
-  (settings) => {
-    const mode = settings["auto-compaction-mode"];
-    if (mode === "periodic" || mode === "revision") return undefined;
-    return `unknown auto-compaction-mode ${JSON.stringify(mode)}`;
-  },
+  findCompactionModeProblem,
   (settings) => {
     const on = new Set(
       gateStates(settings["feature-gates"])

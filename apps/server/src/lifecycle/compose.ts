@@ -13,6 +13,7 @@ import type { MemberState } from "@quorate/state-machine";
 import { createMeter } from "@quorate/telemetry";
 import { createPeerNetwork, type GrpcPeerNetwork, peerLimitsFor } from "@quorate/transport";
 import { RealDisk } from "@quorate/wal/internal";
+import { settingsCatalog } from "../config/cluster-settings.js";
 import { serverVersion } from "../config/usage.js";
 import { addMemberAdvice, emptyDirectoriesAdvice, replaceOrRestoreAdvice } from "../failure/advice.js";
 import { StartFailureError, fatal, panic, type StartFailure, withAdvice } from "../failure/start-failure.js";
@@ -48,7 +49,7 @@ import { DiskSpaceMonitor } from "./process/disk-space-monitor.js";
 import { lazyWitnessStores } from "./process/lazy-witness-store.js";
 import { type ListenerDependencies, MemberListeners } from "./process/member-listeners.js";
 import { checkBlockFile } from "./process/member-memory.js";
-import { memberSettings, reportedQuota, storageVersion } from "./process/member-settings.js";
+import { memberSettings, storageVersion } from "./process/member-settings.js";
 import { directorySpaces, processCondition } from "./process/process-condition.js";
 import { realRuntime } from "./process/real-runtime.js";
 import { Runtime } from "./process/runtime.js";
@@ -207,7 +208,7 @@ class ServingMember implements RunningMember {
     this.#listeners.clients.attach(member.api, member.register, member.core.scheduling);
     this.#listeners.threads.attach(member);
     collectClientLoad(metrics, () => sumOfLoads([this.#listeners.clients.load(), this.#listeners.threads.load()]));
-    collectMember(metrics, { member, quotaBytes: reportedQuota(config) });
+    collectMember(metrics, { member });
     collectLoad(metrics, member);
     collectDisks(metrics, { list: this.#spaces, isFull: () => !member.api.state.hasFreeSpace });
     collectWitness(metrics, member.core);
@@ -295,7 +296,12 @@ class ServingMember implements RunningMember {
       ),
       passwords: new Passwords({ cost: config.auth.bcryptCost, atOnceMax: Math.max(1, availableParallelism() - 1) }),
       certificates: this.#listeners.certificates.list,
-      processCondition: () => processCondition(config, this.#listeners, this.#spaces()),
+      processCondition: () => processCondition(config, this.#listeners, this.#spaces(), this.#member?.core.live),
+      settingsCatalog: settingsCatalog(config.localSettings, (settings) => {
+        this.#context.logger.level = settings.logLevel;
+        this.#context.tracing?.setSamplingRate(settings.samplingPerMillion);
+        this.#listeners.threads.followSettings(settings);
+      }),
       // Guards against a `--force-new-cluster` that was left in the configuration.
       confirmForce: this.#host.confirmForce,
       connect: (self, state) => this.#connect(self, state),

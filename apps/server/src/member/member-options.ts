@@ -18,6 +18,7 @@ import type {
 import type { MemberRecord } from "@quorate/datadir";
 import type { CreateBackup } from "@quorate/features/backup";
 import type { DivertClients, Restart } from "@quorate/features/integrity";
+import type { SettingsCatalog } from "@quorate/features/settings";
 import type { MvccPorts } from "@quorate/mvcc";
 import type { MemberState } from "@quorate/state-machine";
 
@@ -82,6 +83,8 @@ export type MemberPorts = Readonly<{
   certificates?: (() => readonly CertificateExpiry[]) | undefined;
   /** Reports the process's disks, settings and certificate authorities to a diagnosis. */
   processCondition?: CorePorts["processCondition"];
+  /** Absent: the member has no flags, and its process does not follow cluster settings. */
+  settingsCatalog?: SettingsCatalog | undefined;
   /** Absent: no continuous backup. */
   createBackup?: CreateBackup | undefined;
   /** Opens the witness. */

@@ -21,6 +21,7 @@ import { MvccError, WatchHub } from "@quorate/mvcc";
 import { isCorruptionError } from "@quorate/mvcc/internal";
 import { loadState, type MemberState, type StoredMigration } from "@quorate/state-machine";
 import type { GrpcServices } from "@quorate/transport";
+import { settingsCatalog } from "../config/cluster-settings.js";
 import { ApiRouter } from "./api-router.js";
 import { ApiServices } from "./api-services.js";
 import { canServeLocally } from "./can-serve-locally.js";
@@ -128,6 +129,7 @@ export async function startMember(
   const { features, access } = openFeatures(core, {
     origin: recovered.origin,
     openMigration,
+    settingsCatalog: ports.settingsCatalog ?? catalogWithoutFlags(settings),
     createBackup: backup,
     restart: ports.restart,
     divertClients: ports.divertClients,
@@ -197,6 +199,11 @@ function interceptCorruptionError(
   return state.auth.isEnabled
     ? { ...message, fault: { ...message.fault, reason: "its log has the details" } }
     : message;
+}
+
+function catalogWithoutFlags({ store }: MemberSettings) {
+  const texts = { "quota-backend-bytes": String(store.quotaBytes ?? -1) };
+  return settingsCatalog({ texts, hasBackup: false, hasTracing: false }, () => {});
 }
 
 function minLeaseTtlSeconds({ raft }: MemberSettings): number {

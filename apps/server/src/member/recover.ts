@@ -1,6 +1,7 @@
 // Crash recovery. The WAL is authoritative, and the database is a snapshot of it at the database's applied index. So
 // the applied index must lie between the WAL's snapshot record (`snapshotRecord`) and its last entry, with a matching term. Raft
 // then delivers the committed entries after that index again, and they are applied as usual.
+import { storeLimitsOf } from "@quorate/core/contract";
 import { assert, type ClusterId, type LogIndex, type MemberId } from "@quorate/common";
 import { isRecovered } from "@quorate/core/origin";
 import { purgeReceived } from "@quorate/core/snapshot";
@@ -49,12 +50,6 @@ export type RecoveredMember = Readonly<{
 }>;
 
 /**
- * The fraction of the quota that the database may fill when it is converted to a newer data format. The conversion adds
- * checksums, and must not raise the NOSPACE alarm.
- */
-const formatUpgradeQuotaShare = 0.9;
-
-/**
  * Opens the WAL and the database, and restores the Raft node from them.
  * @throws WalError, MvccError, RecoverError; what was opened is closed again.
  */
@@ -82,8 +77,7 @@ export async function recoverMember(
         storeThread: settings.hasStoreThread,
         // During a migration from etcd, a new database has the format of one that was converted from etcd's.
         format: settings.store.dataFormatMax === 1 || isMigrating ? 1 : 2,
-        conversionBytesMax: (settings.store.quotaBytes ?? Number.POSITIVE_INFINITY) * formatUpgradeQuotaShare,
-        quotaBytes: settings.store.quotaBytes,
+        ...storeLimitsOf(settings.store.quotaBytes),
         ...storeMemoryOf(settings),
         ...(settings.store.batchIntervalMs === undefined ? {} : { flushDelayMs: settings.store.batchIntervalMs }),
         ...(headBytesMax === undefined ? {} : { headBytesMax, flushBytes: headBytesMax / 2 }),

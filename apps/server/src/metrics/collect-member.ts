@@ -10,14 +10,13 @@ import { createDeltaTracker } from "./count-calls.js";
  * etcd's metrics of the store, the cluster and watches. They are read at each scrape, which is cheaper than tracking
  * them.
  */
-export function collectMember(metrics: Metrics, dependencies: { member: Member; quotaBytes: number }): void {
+export function collectMember(metrics: Metrics, { member }: { member: Member }): void {
   const { etcd } = metrics;
-  const { member } = dependencies;
   etcd.etcd_server_id.with(member.id.toString(16)).set(1);
-  etcd.etcd_server_quota_backend_bytes.set(dependencies.quotaBytes);
   const addDelta = createDeltaTracker();
   const collectCluster = clusterCollector(etcd, member);
   metrics.onCollect(() => {
+    etcd.etcd_server_quota_backend_bytes.set(member.core.live.reportedQuotaBytes);
     collectStore(etcd, member.state.mvcc);
     const { commit, applied } = member.core.raftStatus();
     etcd.etcd_server_proposals_committed_total.set(commit);

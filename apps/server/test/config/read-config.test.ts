@@ -318,7 +318,7 @@ max-snapshots: 0
   });
 
   it("turns profiles on at level debug", () => {
-    expect(configOf(["--log-level=DEBUG"]).http).toMatchObject({ isPprofOn: true, isDebug: true });
+    expect(configOf(["--log-level=DEBUG"]).http).toMatchObject({ isPprofOn: true });
   });
 
   const rules: readonly (readonly [string[], string])[] = [

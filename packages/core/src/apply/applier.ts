@@ -264,6 +264,9 @@ export class Applier {
     if (isAwaited) this.#dependencies.forwarded.delete(view.serial);
     if (view.field === EntryField.compaction) {
       this.#dependencies.watches.compacting(CompactionRequest.decode(entry.data, view.start, view.end), trace);
+    } else if (view.field === EntryField.namedValues) {
+      // This precedes the change, which may be a log level that hides the line.
+      logValueChanges(this.#ports.logger, entry.data, view, this.#requesterOf(applying));
     }
     const rejection = etcdOverrides?.rejection;
     const outcome = rejection === undefined ? applyRequest(state, entry.data, view, context) : reject(rejection);
@@ -352,8 +355,6 @@ export class Applier {
     } else if (view.field === EntryField.alarm) {
       this.#alarmLog.applied(state.alarms, this.#requesterOf(applying));
       spaceAlarm.applied();
-    } else if (view.field === EntryField.namedValues) {
-      logValueChanges(this.#ports.logger, entry.data, view, this.#requesterOf(applying));
     }
     if (!isAwaited) return;
     const { response } = outcome;

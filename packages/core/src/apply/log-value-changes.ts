@@ -8,7 +8,7 @@ export function logValueChanges(logger: Logger, data: Uint8Array, view: EntryVie
   const { changes, wholeVersion } = NamedValueChanges.decode(data, view.start, view.end);
   if (wholeVersion > 0n) return;
   for (const { kind, name, value, author, removed } of changes) {
-    // A warning, so that the line also appears where the change is a higher log level.
+    // A warning, so that changes are also logged at that common level.
     logger.warn(`${removed ? "removed" : "set"} a cluster ${kind}`, {
       name: quoteGoBytes(name).slice(1, -1),
       ...(removed ? {} : { value }),

@@ -35,6 +35,7 @@ export const findingKinds = [
   "quota-reached",
   "repaired",
   "repairing",
+  "settings-ignored",
   "slow-client",
   "slow-disk",
   "slow-link",

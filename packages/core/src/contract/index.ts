@@ -68,3 +68,4 @@ export {
 } from "./service-level.js";
 export { thresholds } from "./thresholds.js";
 export type { WitnessStore } from "./witness-store.js";
+export { type BackupRetention, type LiveOptions, storeLimitsOf } from "./live-options.js";

@@ -34,6 +34,8 @@ export const PeerRequestKind = {
   witnessReadBack: 27,
   catchUp: 28,
   outvoted: 29,
+  /** The version of the settings and quotas. */
+  valuesVersion: 35,
 } as const;
 
 /** The error message for a request kind of a later release. Other members rely on this text. */

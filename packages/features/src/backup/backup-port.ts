@@ -1,5 +1,6 @@
 import type { Tracer } from "@opentelemetry/api";
 import type { Clock, Logger, MemberId } from "@quorate/common";
+import type { LiveOptions } from "@quorate/core/contract";
 import type { MemberFiles } from "@quorate/datadir";
 import type { BackupCondition } from "@quorate/proto/internal";
 import type { MemoryLog } from "@quorate/raft";
@@ -9,6 +10,8 @@ import type { PeerCopies } from "@quorate/mvcc/internal";
 /** The parts of the core that continuous backup may use. */
 export type BackupSource = Readonly<{
   state: MemberState;
+  /** Its retention replaces that of the flags. */
+  live?: Pick<LiveOptions, "backupRetention">;
   log: MemoryLog;
   /** Makes the copy of the database that is uploaded as a base snapshot. */
   copies: Pick<PeerCopies, "backup">;

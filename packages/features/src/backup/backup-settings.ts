@@ -1,3 +1,5 @@
+import type { BackupRetention } from "@quorate/core/contract";
+
 /** How the backup and the witness reach S3. */
 export type S3Settings = Readonly<{
   endpoint: string | undefined;
@@ -16,11 +18,7 @@ export type BackupSettings = Readonly<{
   lagMaxMs: number;
   /** The time between base snapshots, the full copies from which the backed-up log continues. */
   baseEveryMs: number;
-  /**
-   * Which backups are kept, by their age, their number and a number of days. 0 disables a rule. A rule that is
-   * `defaulted` was not given, so it never shortens what the archive remembers.
-   */
-  retention: Readonly<{ ageMs: number; count: number; days?: number; defaulted?: readonly ("ageMs" | "days")[] }>;
+  retention: BackupRetention;
   keyFile: string | undefined;
   s3: S3Settings;
 }>;

@@ -8,6 +8,7 @@ import { backupRpcs } from "./rpcs.js";
 
 type Core = CoreView<
   | "state"
+  | "live"
   | "log"
   | "requests"
   | "headers"
@@ -43,6 +44,7 @@ export function openBackupFeature(
   };
   const backup = create?.({
     state,
+    live: core.live,
     log,
     copies: core.storeInternals,
     departures,

@@ -54,6 +54,8 @@ export class Uploader {
   #basesRequested = 0;
   #basesServed = 0;
   #pruneDueMs = 0;
+  /** The cluster's retention at the last pruning. */
+  #prunedWith: unknown;
   /** During a stop: the last entry to upload. Later ones are the next leader's. */
   #drainIndex: number | undefined;
 
@@ -79,6 +81,7 @@ export class Uploader {
       return void this.#logJob.attempt((signal, onProgress) =>
         withSpan(tracer, "core.backup-open", () => this.#open(signal, onProgress)),
       );
+    if (this.#context.source.live?.backupRetention !== this.#prunedWith) this.#pruneDueMs = 0;
     // The writer is overtaken if its timeline has segments that may be another cluster's.
     if (this.#check.isLost || writer.isOvertaken) return this.#discardWriter(writer);
     this.#recordCheckpoint(writer);
@@ -358,12 +361,14 @@ export class Uploader {
   async #prune(writer: ArchiveWriter, signal: AbortSignal, onProgress: () => void, span?: Span): Promise<void> {
     const { ports, options, archiveState, totals } = this.#context;
     const { gaps } = totals;
-    this.#pruneDueMs = this.#nowMs() + Math.min(pruneEveryMs, options.retention.ageMs / 4 || pruneEveryMs);
+    this.#prunedWith = this.#context.source.live?.backupRetention;
+    const retention = this.#context.source.live?.backupRetention ?? options.retention;
+    this.#pruneDueMs = this.#nowMs() + Math.min(pruneEveryMs, retention.ageMs / 4 || pruneEveryMs);
     await this.#check.assertEndExists(writer, signal);
     const isFirst = writer.retention === undefined;
-    const { removed } = await writer.prune(options.retention, signal, onProgress);
-    const { ageMs = 0, days = 0 } = writer.retention ?? options.retention;
-    if (isFirst && (ageMs !== Math.ceil(options.retention.ageMs) || days !== (options.retention.days ?? 0))) {
+    const { removed } = await writer.prune(retention, signal, onProgress);
+    const { ageMs = 0, days = 0 } = writer.retention ?? retention;
+    if (isFirst && (ageMs !== Math.ceil(retention.ageMs) || days !== (retention.days ?? 0))) {
       ports.logger.info("keeping the longer retention that the archive remembers; set the flags to shorten it", {
         "backup-retention-age": formatGoDuration(ageMs),
         "backup-retention-days": days,

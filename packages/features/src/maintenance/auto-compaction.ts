@@ -1,5 +1,5 @@
 import type { Clock, Logger, Revision, Timer } from "@quorate/common";
-import type { AutoCompactionOptions, MaintenanceOptions } from "@quorate/core/contract";
+import type { AutoCompactionOptions, LiveOptions } from "@quorate/core/contract";
 import type { Leadership } from "@quorate/core/lead";
 import type { Proposals } from "@quorate/core/propose";
 import { CompactionRequest } from "@quorate/proto";
@@ -7,6 +7,7 @@ import { EntryField, type MemberState } from "@quorate/state-machine";
 
 type AutoCompactionDependencies = Readonly<{
   state: { mvcc: Pick<MemberState["mvcc"], "revision" | "compactedRevision"> };
+  live: Pick<LiveOptions, "autoCompaction">;
   /** Only the leader compacts: one proposal is enough for all members. */
   leadership: Pick<Leadership, "isLeader">;
   proposals: Pick<Proposals, "proposeInternal">;
@@ -25,7 +26,7 @@ const revisionCheckMs = 5 * 60_000;
  */
 export class AutoCompaction {
   readonly #dependencies: AutoCompactionDependencies;
-  readonly #options: AutoCompactionOptions;
+  #options: AutoCompactionOptions;
   readonly #clock: Clock;
   readonly #logger: Logger;
   /** The store's revision at each past check, oldest first, covering at most one retention period. */
@@ -35,13 +36,9 @@ export class AutoCompaction {
   #lastProposal: Readonly<{ revision: Revision; atMs: number }> | undefined;
   #timer: Timer | undefined;
 
-  constructor(
-    dependencies: AutoCompactionDependencies,
-    { maintenance }: { maintenance?: Pick<MaintenanceOptions, "autoCompaction"> | undefined },
-    ports: Readonly<{ clock: Clock; logger: Logger }>,
-  ) {
+  constructor(dependencies: AutoCompactionDependencies, ports: Readonly<{ clock: Clock; logger: Logger }>) {
     this.#dependencies = dependencies;
-    this.#options = maintenance?.autoCompaction ?? { mode: "off" };
+    this.#options = dependencies.live.autoCompaction;
     this.#clock = ports.clock;
     this.#logger = ports.logger;
   }
@@ -60,6 +57,23 @@ export class AutoCompaction {
       this.#compactPeriodic(retentionMs, sampleMs);
       this.#sample(samplesMax);
     });
+  }
+
+  /**
+   * Starts again if the cluster's settings have changed. As after a restart, `periodic` mode first waits for one
+   * retention period. Call it only while this member has applied an entry of the current term.
+   */
+  followSettings(): void {
+    const options = this.#dependencies.live.autoCompaction;
+    if (options === this.#options) return;
+    const isSame = JSON.stringify(options) === JSON.stringify(this.#options);
+    this.#options = options;
+    if (isSame) return;
+    this.stop();
+    this.#samples.length = 0;
+    this.#lastProposal = undefined;
+    this.start();
+    if (options.mode === "revision") this.#compactByRevision(options.retention);
   }
 
   stop(): void {

@@ -12,6 +12,7 @@ import { maintenanceRpcs } from "./rpcs.js";
 
 type Core = CoreView<
   | "state"
+  | "live"
   | "files"
   | "log"
   | "raft"
@@ -38,7 +39,7 @@ export function openMaintenance(
   const { options, ports } = core;
   const originCheck = new OriginCheck({ ...core, origin }, options, ports);
   const orphanedAlarms = new OrphanedAlarms({ ...core, origin: origin.found }, ports);
-  const autoCompaction = new AutoCompaction(core, options, ports);
+  const autoCompaction = new AutoCompaction(core, ports);
   const corruptionCheck = new CorruptionCheck(core, options, ports);
   const formats = new FormatUpgrade(core, options, ports);
   const jobs = new MaintenanceJobs(core, options, ports);
@@ -61,6 +62,7 @@ export function openMaintenance(
     upToDate() {
       orphanedAlarms.check();
       formats.check();
+      autoCompaction.followSettings();
     },
     applied: () => originCheck.applied(),
     stop() {

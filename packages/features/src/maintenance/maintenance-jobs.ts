@@ -24,6 +24,7 @@ const catchUpMsMax = 2000;
 
 type MaintenanceDependencies = Readonly<{
   state: MemberState;
+  live: Readonly<{ reportedQuotaBytes: number }>;
   progress: ApplyProgress;
   requests: PendingRequests;
   headers: ResponseHeaders;
@@ -34,8 +35,6 @@ type MaintenanceDependencies = Readonly<{
 type Options = Readonly<{
   version: string;
   storageVersion: string;
-  /** The database quota as `Status` shows it to clients. */
-  reportedQuotaBytes: number;
   memory?: { limitBytes?: number } | undefined;
 }>;
 
@@ -124,7 +123,7 @@ export class MaintenanceJobs implements RequestOwner {
 
   #status(): Uint8Array {
     const { state, progress, headers, leadership } = this.#dependencies;
-    const { version, storageVersion, reportedQuotaBytes } = this.#options;
+    const { version, storageVersion } = this.#options;
     const { clusterVersion, downgrade } = state.membership;
     // During a downgrade the store is that of the older version, as far as clients can tell.
     const storage = downgrade !== undefined && clusterVersion === downgrade.target ? clusterVersion : storageVersion;
@@ -137,7 +136,7 @@ export class MaintenanceJobs implements RequestOwner {
       commitIndex: progress.commit,
       appliedIndex: progress.applied.index,
       term: progress.applied.term,
-      quotaBytes: reportedQuotaBytes,
+      quotaBytes: this.#dependencies.live.reportedQuotaBytes,
       isLearner: state.membership.get(state.member)?.isLearner ?? false,
     });
   }
@@ -245,7 +244,7 @@ export class MaintenanceJobs implements RequestOwner {
     const { compatibility, membership } = this.#dependencies.state;
     const olderVersion = format === "etcd" && compatibility.isMigrating ? membership.clusterVersion : undefined;
     const storageVersion = olderVersion ?? this.#options.storageVersion;
-    const { reportedQuotaBytes } = this.#options;
+    const { reportedQuotaBytes } = this.#dependencies.live;
     if (format === "etcd" && reportedQuotaBytes > 0 && backup.sizeBytes > reportedQuotaBytes) {
       this.#logger.warn(
         "the snapshot is larger than the quota, because etcd's format is not compressed; an etcd that restores it needs a larger --quota-backend-bytes",

@@ -6,7 +6,7 @@ import { usageMessageOf } from "@quorate/datadir/internal";
 import { MvccError, type UsageQuery } from "@quorate/mvcc";
 import { type DiskUsageRequest, DiskUsageResponse } from "@quorate/proto";
 
-type Core = CoreView<"state" | "requests" | "headers">;
+type Core = CoreView<"state" | "live" | "requests" | "headers">;
 
 /** The limit on concurrent calls. Each scan takes a few megabytes of memory. */
 const callsMax = 4;
@@ -54,7 +54,7 @@ export class DiskUsageCalls implements RequestOwner {
   }
 
   async #serve(serial: number, query: UsageQuery, trace: SpanContext | undefined): Promise<void> {
-    const { state, requests, headers, options, ports } = this.#core;
+    const { state, requests, headers, ports } = this.#core;
     const scan = new AbortController();
     const { signal } = scan;
     this.#scans.set(serial, scan);
@@ -74,7 +74,7 @@ export class DiskUsageCalls implements RequestOwner {
       onProgress(0);
       const span = startChildSpan(ports.tracer, "core.disk-usage", trace);
       const report = await state.mvcc.usage(query, { signal, onProgress }).finally(() => span?.end());
-      const sizes = { databaseBytes: state.mvcc.chargedBytes(), quotaBytes: options.store.quotaBytes ?? 0 };
+      const sizes = { databaseBytes: state.mvcc.chargedBytes(), quotaBytes: this.#core.live.quotaBytes ?? 0 };
       send({ percent: 100, report: usageMessageOf(report, sizes) });
     } catch (error) {
       if (signal.aborted) return;

@@ -13,6 +13,7 @@ import { TopReports } from "./top-reports.js";
 
 type Core = CoreView<
   | "state"
+  | "live"
   | "readIndexQueue"
   | "requests"
   | "headers"

@@ -27,6 +27,7 @@ function build(options: AutoCompactionOptions, more: { isLeader?: () => boolean;
           },
         },
       },
+      live: { autoCompaction: options },
       leadership: {
         get isLeader() {
           return more.isLeader?.() ?? true;
@@ -41,7 +42,6 @@ function build(options: AutoCompactionOptions, more: { isLeader?: () => boolean;
         },
       },
     },
-    { maintenance: { autoCompaction: options } },
     { clock, logger },
   );
   compaction.start();

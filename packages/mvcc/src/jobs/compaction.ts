@@ -38,7 +38,6 @@ export type CompactionSettings = Readonly<{
   compactionSleepMs: number;
   compactionRewriteBytes: number;
   compactionBacklogBytes: number;
-  quotaBytes: number;
 }>;
 
 type Parts = RewriteParts &
@@ -268,7 +267,7 @@ export class Compactions implements BackgroundTask {
 
   /** A resumed compaction works in place, because its rewrite may have crashed the previous process. */
   #mustWorkInPlace(): boolean {
-    const isNearQuota = this.#parts.chargedBytes() >= rewriteQuotaShareMax * this.#parts.settings.quotaBytes;
+    const isNearQuota = this.#parts.chargedBytes() >= rewriteQuotaShareMax * this.#parts.owner.limits.quotaBytes;
     return this.#isResumed || isNearQuota || !this.#parts.size().isConverted;
   }
 

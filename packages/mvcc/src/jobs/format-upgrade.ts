@@ -10,8 +10,6 @@ type Parts = Readonly<{
   owner: FileOwner;
   /** The file's size after the last job. */
   size: () => BackendSize;
-  /** A conversion that makes the file larger waits while it has this many bytes in use. */
-  bytesMax: number;
   logger: Logger;
   /** Called once the last row has been converted. */
   converted: () => void;
@@ -41,13 +39,13 @@ export class FormatUpgrade implements BackgroundTask {
   }
 
   nextJob(): BackendJob | undefined {
-    const { owner, size, bytesMax } = this.#parts;
+    const { owner, size } = this.#parts;
     const { format, isConverted, pages, freePages, pageBytes } = size();
     if (isConverted) return undefined;
     this.#job = format === 1 ? "upgrade" : "convert";
     if (format === 1) return this.#waiters.length > 0 && owner.mayRun(this.#fileUse) ? { kind: "upgrade" } : undefined;
     this.#pagesBefore = pages - freePages;
-    if (this.#isGrowing && this.#pagesBefore * pageBytes >= bytesMax) return undefined;
+    if (this.#isGrowing && this.#pagesBefore * pageBytes >= owner.limits.conversionBytesMax) return undefined;
     return owner.mayRun(this.#fileUse) ? { kind: "convert", rows: rowsPerSlice } : undefined;
   }
 
@@ -63,7 +61,7 @@ export class FormatUpgrade implements BackgroundTask {
     const inUseBytes = (size.pages - size.freePages) * size.pageBytes;
     if (size.isConverted) this.#parts.converted();
     if (size.isConverted) logger.info("converted all records to format 2", { "size-in-use-bytes": inUseBytes });
-    else if (this.#isGrowing && inUseBytes >= this.#parts.bytesMax) {
+    else if (this.#isGrowing && inUseBytes >= this.#parts.owner.limits.conversionBytesMax) {
       logger.warn("the conversion to format 2 waits until the database is smaller or its quota is raised");
     }
     return false;

@@ -141,12 +141,10 @@ function openStore(
     flushDelayMs: options.flushDelayMs ?? 2000,
     checkpointBytes: options.checkpointBytes ?? 96 * mebibyte,
     checkpointIntervalMs: options.checkpointIntervalMs ?? (isInline ? undefined : 3000),
-    conversionBytesMax: options.conversionBytesMax ?? Number.POSITIVE_INFINITY,
     compactionBatchLimit: options.compactionBatchLimit ?? 1000,
     compactionSleepMs: options.compactionSleepMs ?? 10,
     compactionRewriteBytes: options.compactionRewriteBytes ?? 8 * mebibyte,
     compactionBacklogBytes: options.compactionBacklogBytes ?? 0,
-    quotaBytes: options.quotaBytes ?? Number.POSITIVE_INFINITY,
     writesBack: ports.pacing !== undefined || runtime.kind === "simulated",
   };
   const readPool = new ReadPool({ ...threads, reader, clock, diskBlocksRead: runtime.diskBlocksRead }, readLimits);

@@ -113,7 +113,6 @@ export type StoreDependencies = Readonly<{
   settings: FlushSettings &
     CompactionSettings &
     Readonly<{
-      conversionBytesMax: number;
       transactionBytes: number;
       blockBytesMax: number;
       recentBytesMax: number;
@@ -303,7 +302,7 @@ export class Store
     const { logger } = ports;
     this.#defragmentations = new Defragmentations({ ...rewriting, compactions: this.#compactions, logger });
     this.#scans = new Scans({ ...shared, store: this, buckets: this.#buckets, compactions: this.#compactions });
-    const upgrading = { owner, size: () => this.#size, bytesMax: settings.conversionBytesMax };
+    const upgrading = { owner, size: () => this.#size };
     this.#upgrade = new FormatUpgrade({
       ...upgrading,
       logger,

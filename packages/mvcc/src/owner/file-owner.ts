@@ -53,7 +53,7 @@ type OwnedStore = Readonly<{
   /** Whether a request or a defragmentation waits for a compaction to this revision or a later one. */
   isAwaited(revision: number): boolean;
 }>;
-type Options = Pick<MvccOptions, "path" | "quotaBytes" | "copyThreads">;
+type Options = Pick<MvccOptions, "path" | "quotaBytes" | "conversionBytesMax" | "copyThreads">;
 type Ports = Pick<MvccPorts, "clock" | "logger"> & Readonly<{ measureFreeBytes(): Promise<number | undefined> }>;
 
 /** While anyone waits or has a temporary file, delays and free space are checked this often. */
@@ -67,6 +67,8 @@ const reviewMs = 250;
  */
 export class FileOwner {
   slowClient: SlowClient | undefined;
+  /** The options of these names, which the server changes with its quota. */
+  limits: Readonly<{ quotaBytes: number; conversionBytesMax: number }>;
   readonly #options: Options;
   readonly #ports: Ports;
   readonly #holders = new Set<FileUse>();
@@ -84,6 +86,8 @@ export class FileOwner {
   #lastSample: Delayed | undefined;
 
   constructor(options: Options, ports: Ports) {
+    const { quotaBytes = Infinity, conversionBytesMax = Infinity } = options;
+    this.limits = { quotaBytes, conversionBytesMax };
     this.#options = options;
     this.#ports = ports;
   }
@@ -125,7 +129,7 @@ export class FileOwner {
    * does not use up the delay that other clients' snapshots and responses may cause.
    */
   beginGracePeriod(revision: number): GracePeriod {
-    const [{ clock }, { quotaBytes = Infinity }] = [this.#ports, this.#options];
+    const [{ clock }, { quotaBytes }] = [this.#ports, this.limits];
     const usedBytes = (): number => this.#store?.usedBytes() ?? 0;
     const [beganMs, beganBytes] = [clock.monotonicMs(), usedBytes()];
     const fileUse: FileUse = { kind: "reader", revision: revision - 1 };
@@ -313,7 +317,7 @@ export class FileOwner {
   #delaySince(since: Delayed): rules.Delay {
     const added = (part: keyof Delayed): number =>
       this.#delayed[part] - Math.max(since[part], this.#delayBaseline[part]);
-    const bytesMax = rules.growthBytesMax(this.#store?.usedBytes() ?? 0, this.#options.quotaBytes ?? Infinity);
+    const bytesMax = rules.growthBytesMax(this.#store?.usedBytes() ?? 0, this.limits.quotaBytes);
     return { ms: added("ms"), growth: added("bytes") / bytesMax };
   }
 

@@ -11,14 +11,18 @@ import { buildJobs, errorWith, follow, parent } from "./support.js";
 const state = (kind: string, more = {}) => ({ rewrite: { kind, ...more } }) as Partial<BackendResult>;
 const noSpace = state("no-space", { neededBytes: 7000 });
 
-function build(size: Partial<BackendSize> = {}, given: Partial<CompactionSettings> = {}, requested?: Revision) {
+function build(
+  size: Partial<BackendSize> = {},
+  { quotaBytes = 1e9, ...given }: Partial<CompactionSettings & { quotaBytes: number }> = {},
+  requested?: Revision,
+) {
   const jobs = buildJobs({ pages: 20, ...size });
+  jobs.parts.owner.limits = { quotaBytes, conversionBytesMax: Infinity };
   const settings = {
     compactionBatchLimit: 7,
     compactionSleepMs: 0,
     compactionRewriteBytes: 1,
     compactionBacklogBytes: 0,
-    quotaBytes: 1e9,
     ...given,
   };
   const own = { settings, onFinished: vi.fn(), chargedBytes: () => jobs.size.pages * 1000, isAnyAwaited: () => false };

@@ -8,7 +8,7 @@ import { memoryOptionsOf } from "./member-memory.js";
 export const storageVersion = "3.7.0";
 
 /** The quota that status and metrics report. If the quota is disabled, it is the negative value that was configured. */
-export function reportedQuota(config: Config): number {
+function reportedQuota(config: Config): number {
   const { quotaBytes, configuredQuotaBytes } = config.store;
   return quotaBytes ?? configuredQuotaBytes;
 }

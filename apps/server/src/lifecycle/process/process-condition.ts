@@ -1,4 +1,5 @@
 import { readFileSync } from "node:fs";
+import type { MaintenanceOptions } from "@quorate/core/contract";
 import type { Directories } from "@quorate/datadir";
 import type { MemberCondition } from "@quorate/proto/internal";
 import type { Config } from "../../config/config.js";
@@ -19,7 +20,9 @@ export function processCondition(
   config: Config,
   { certificates, refusedPeers }: Pick<MemberListeners, "certificates" | "refusedPeers">,
   spaces: readonly DirectorySpace[],
+  { autoCompaction }: Pick<MaintenanceOptions, "autoCompaction"> = config.maintenance,
 ): Partial<MemberCondition> {
+  const effective = { ...config, maintenance: { ...config.maintenance, autoCompaction } };
   const refusedConnection = refusedPeers.latest();
   return {
     disks: spaces.map(({ directory, freeBytes, sizeBytes }) => ({
@@ -27,7 +30,7 @@ export function processCondition(
       freeBytes: toInt64(freeBytes),
       sizeBytes: toInt64(sizeBytes),
     })),
-    settings: Object.entries(sharedSettingsOf(config, readFileSync)).map(([name, value]) => ({ name, value })),
+    settings: Object.entries(sharedSettingsOf(effective, readFileSync)).map(([name, value]) => ({ name, value })),
     authorityUses: certificates.authorityUses(),
     ...(refusedConnection && { refusedConnection }),
   };

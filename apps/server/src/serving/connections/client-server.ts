@@ -211,9 +211,9 @@ export class ClientServer {
     if (code !== 0 && this.#api?.isAbandonedProposal(call) === true) this.calls.proposalAbandoned();
     // The client no longer waits, so the work that is still pending for this call can be dropped.
     if (code !== 0) this.#api?.abandon(call);
-    const { limits, http } = this.#config;
-    if (call.kind !== "unary" || (tookMs <= limits.slowRequestMs && !http.isDebug)) return;
-    const level = http.isDebug ? "debug" : "warn";
+    // As in etcd, every request is logged at the level debug.
+    const level = logger.level === "debug" ? "debug" : "warn";
+    if (call.kind !== "unary" || (tookMs <= this.#config.limits.slowRequestMs && level === "warn")) return;
     const isOverloaded = this.cpuLimit?.isThrottled === true || this.#api?.failover.isServing === false;
     if (level === "warn" && !this.#warnings.take(endedMs, isOverloaded)) return;
     logRequestStats({ call, response, tookMs, endedWallMs: clock.wallMs() }, { logger, level });

@@ -148,6 +148,9 @@ class ApiThread {
       case "resized":
         Object.assign(this.#data.config.memory, message.memory);
         return this.#clientServer?.onMemoryBudgetChanged();
+      case "settings":
+        this.#logger.level = message.settings.logLevel;
+        return this.#tracing?.setSamplingRate(message.settings.samplingPerMillion);
       case "count":
         return void this.#reportMetrics();
       case "page":

@@ -4,6 +4,7 @@ import type { AppLogger, Metrics } from "@quorate/telemetry";
 import type { CounterCell, Family } from "@quorate/telemetry/internal";
 import type { ConnectionRoom, HttpHandler } from "@quorate/transport";
 import type { ClientObservation } from "../../certificates/recent-clients.js";
+import type { ProcessSettings } from "../../config/cluster-settings.js";
 import type { Config, ListenerPlan } from "../../config/config.js";
 import { listenFailed } from "../../failure/listen-failure.js";
 import type { StartFailure } from "../../failure/start-failure.js";
@@ -142,6 +143,10 @@ export class ApiThreads {
   /** The memory budget has changed. Each thread has a copy of it. */
   onMemoryBudgetChanged(): void {
     for (const { handle } of this.#threads) handle.post({ kind: "resized", memory: this.#config.memory });
+  }
+
+  followSettings(settings: ProcessSettings): void {
+    for (const { handle } of this.#threads) handle.post({ kind: "settings", settings });
   }
 
   /** Has each thread collect its own heap, in parallel with the caller. */

@@ -8,6 +8,7 @@ import type { MetricIncrements } from "@quorate/telemetry/internal";
 import type { RoomSize } from "@quorate/transport";
 import type { HttpInfo } from "@quorate/transport/internal";
 import type { ClientObservation } from "../../certificates/recent-clients.js";
+import type { ProcessSettings } from "../../config/cluster-settings.js";
 import type { Config, ListenerPlan } from "../../config/config.js";
 import type { StartFailure } from "../../failure/start-failure.js";
 import type { ClientLoad } from "../../metrics/collect-traffic.js";
@@ -65,6 +66,8 @@ export type ToApiThread =
   | { kind: "collect-garbage"; scope: "all" | "all-and-shrink" }
   /** The memory budget has changed. */
   | { kind: "resized"; memory: Config["memory"] }
+  /** Cluster settings have changed. */
+  | { kind: "settings"; settings: ProcessSettings }
   /** Asks for the thread's metrics, which it sends as "counted". */
   | { kind: "count" }
   | { kind: "page"; id: number; response: PageResponse }

@@ -178,6 +178,16 @@ export const simulatedRemedies: Remedies = {
     await site.cluster.advance(6000);
     await site.remedy(kind, "Add a third voting member", () => site.harness.join(m1));
   },
+  "settings-ignored": async (kind) => {
+    // This is what a member of 0.7.0 reports. The suite `upgrade` has a real one.
+    let report: object = {};
+    const site = await start({ ports: ({ member }) => ({ processCondition: () => (member === m2 ? report : {}) }) });
+    await site.harness.must(m1, "Settings/Change", { set: [{ name: "log-level", value: "warn" }] });
+    report = { clusterSettings: [] };
+    await site.remedy(kind, "Upgrade it", () => {
+      report = {};
+    });
+  },
   "disk-filling": async (kind) => {
     const disk = { directory: "data", freeBytes: 2n, sizeBytes: 100n };
     const site = await start({ members: 1, ports: () => ({ processCondition: () => ({ disks: [disk] }) }) });

@@ -1,0 +1,1 @@
+export type { ResolvedSettings, SettingsCatalog, SettingTexts } from "./catalog.js";

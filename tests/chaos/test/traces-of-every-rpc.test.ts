@@ -123,6 +123,8 @@ async function callOperations({ call }: Caller, leader: ChaosMember): Promise<vo
   await call("Health/Check", {}, []);
   await call("Health/List", {}, []);
   await call("Health/Watch", {}, [], { responses: 1 });
+  await call("Settings/Change", { set: [{ name: "backup-retention-days", value: "1" }] }, entry);
+  await call("Settings/List", {}, local);
   await call("Insight/Top", {}, asks);
   await call("Insight/Traces", {}, asks);
   await call("Insight/Trace", { id: "unknown" }, asks, { error: /trace|request/ });

@@ -1,4 +1,5 @@
 // Exports for the other packages of this repository. They can change in any release.
+export { BackgroundFile } from "./background-file.js";
 export { CounterCell, GaugeCell } from "./cells.js";
 export { parseCollector } from "./collector-url.js";
 // The increments of counters and histograms that one thread posts to another.
@@ -14,6 +15,6 @@ export { readMemoryUsage } from "./memory-usage.js";
 export type { MetricsExport, MetricsExportOptions } from "./metrics-export-types.js";
 export type { EtcdMetrics } from "./metrics.js";
 export { type Exemplar, openMetricsContentType } from "./open-metrics.js";
-export type { LogRotation } from "./rotating-file.js";
+export type { LogRotation } from "./rotated-files.js";
 export { startMetricsExport } from "./start-metrics-export.js";
 export { hideUrlPasswords } from "./url-passwords.js";

@@ -3,7 +3,8 @@ import { messageOf } from "@quorate/common/internal";
 import type { LineFacts } from "./journal-entry.js";
 import { type JournalSocket, JournalWriter } from "./journal-writer.js";
 import { openLogFile } from "./log-file.js";
-import { type LogRotation, RotatingFile } from "./rotating-file.js";
+import type { LogRotation } from "./rotated-files.js";
+import { RotatingFile } from "./rotating-file.js";
 import { BestEffortWriter } from "./best-effort-writer.js";
 
 /** Describes a log output that cannot be opened. */

@@ -8,7 +8,7 @@ import { type LogOutput, type LogOutputPorts, openLogOutputs } from "./log-outpu
 import { type LogLevel, logLevels } from "./log-level.js";
 import { LogSampler } from "./log-sampler.js";
 import { logTime } from "./log-time.js";
-import type { LogRotation } from "./rotating-file.js";
+import type { LogRotation } from "./rotated-files.js";
 
 export type LogFormat = "json" | "console";
 

@@ -4,7 +4,8 @@ import { join } from "node:path";
 import { gunzipSync } from "node:zlib";
 import { afterEach, describe, expect, it } from "vitest";
 import { createLogger } from "../src/index.js";
-import { type LogRotation, RotatingFile } from "../src/rotating-file.js";
+import type { LogRotation } from "../src/rotated-files.js";
+import { RotatingFile } from "../src/rotating-file.js";
 
 const directories: string[] = [];
 afterEach(() => {

@@ -88,7 +88,7 @@ export const floors = {
   "packages/features/src": [
     "etcd-peers",
     "",
-    ["backup", "diagnosis", "maintenance", "integrity", "migration", "settings", "usage", "witness"],
+    ["audit", "backup", "diagnosis", "maintenance", "integrity", "migration", "settings", "usage", "witness"],
     "origin",
   ],
   "apps/server/src": [

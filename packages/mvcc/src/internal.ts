@@ -24,7 +24,7 @@ export { recordsNeeded } from "./read/filter-and-sort.js";
 export { ReadPool } from "./read/read-pool.js";
 // A binary search.
 export { countBefore } from "./record/count-before.js";
-export { keyRangeFromWire, latin1SpanOf, spanContains } from "./record/key-range.js";
+export { keyRangeFromWire, latin1FromBytes, latin1SpanOf, spanContains } from "./record/key-range.js";
 export { UsageTally } from "./record/usage-tally.js";
 export { splitBatch } from "./watch/event-list.js";
 export type { HistoryRetention, LargeBatch } from "./watch/watch-types.js";

@@ -1,3 +1,4 @@
+import { collectAudit } from "../../../apps/server/dist/metrics/collect-audit.js";
 import { collectBackup } from "../../../apps/server/dist/metrics/collect-backup.js";
 import { collectBuild } from "../../../apps/server/dist/metrics/collect-build.js";
 import { collectCertificates } from "../../../apps/server/dist/metrics/collect-certificates.js";
@@ -61,6 +62,7 @@ function registeredMetrics(): Readonly<Record<string, Metric>> {
   const meter = createMeter(metrics);
   collectBuild(metrics);
   collectLoad(metrics, unused);
+  collectAudit(metrics, unused);
   collectBackup(metrics, unused);
   collectCertificates(metrics, unused);
   collectDisks(metrics, unused);

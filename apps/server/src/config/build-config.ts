@@ -6,7 +6,7 @@ import { effectiveDefaults } from "./effective-defaults.js";
 import { type FeatureGate, gateStates } from "./feature-gates.js";
 import { joinSettings } from "./join-settings.js";
 import { listenerSettings, authenticatesByCertificate } from "./listener-policy.js";
-import type { LogSettings } from "./log-settings.js";
+import { auditSettingsOf, type LogSettings } from "./log-settings.js";
 import type { SettingName, Settings } from "./settings.js";
 import { startFields } from "./start-fields.js";
 import { bcryptCosts } from "./start-checks.js";
@@ -76,6 +76,7 @@ export function buildConfig(
       authenticatesByCertificate: authenticatesByCertificate(settings),
     },
     log,
+    audit: auditSettingsOf(settings),
     metrics: metricsConfig(settings),
     tracing: tracingConfig(settings),
     maintenance: {

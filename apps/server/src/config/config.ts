@@ -12,7 +12,7 @@ import type { MetricsExportOptions } from "@quorate/telemetry/internal";
 import type { MemberUrl } from "@quorate/datadir/internal";
 import type { SelfSignedCertificate } from "../certificates/self-signed.js";
 import type { LogFields } from "@quorate/common";
-import type { LogSettings } from "./log-settings.js";
+import type { AuditSettings, LogSettings } from "./log-settings.js";
 import type { JoinSettings } from "./join-settings.js";
 import type { LocalSettings } from "./cluster-settings.js";
 import type { GateState } from "./feature-gates.js";
@@ -162,6 +162,8 @@ export type Config = Readonly<{
     authenticatesByCertificate: boolean;
   }>;
   log: LogSettings;
+  /** Undefined without `--audit-log`. */
+  audit: AuditSettings | undefined;
   metrics: Readonly<{
     isExtensive: boolean;
     /** Prefixes of keys with metrics of their own. */

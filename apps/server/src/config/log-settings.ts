@@ -1,3 +1,4 @@
+import { resolve } from "node:path";
 import { fileURLToPath } from "node:url";
 import type { LogFormat, LogLevel } from "@quorate/telemetry";
 import { logLevels, type LogRotation } from "@quorate/telemetry/internal";
@@ -12,6 +13,8 @@ export type LogSettings = Readonly<{
   /** Absent: log files grow for ever. */
   rotation?: LogRotation;
 }>;
+
+export type AuditSettings = Readonly<{ path: string; rotation: LogRotation }>;
 
 /** The log settings that apply until the configuration has been read. */
 export const defaultLogSettings: LogSettings = { level: "info", format: "json", outputs: ["default"] };
@@ -77,6 +80,24 @@ function withoutFileScheme(output: string): string | undefined {
 function readRotation(settings: Settings): LogRotation | string {
   const outputs = settings["log-outputs"];
   const files = outputs.filter((output) => !logStreams.includes(output));
-  if (files.length > 1 || (outputs.length === 1 && files.length === 0)) return rotationError;
+  const hasNoFile = outputs.length === 1 && files.length === 0 && settings["audit-log"] === "";
+  if (files.length > 1 || hasNoFile) return rotationError;
   return parseLogRotation(settings["log-rotation-config-json"]);
+}
+
+export function findAuditProblem(settings: Settings): string | undefined {
+  const path = settings["audit-log"];
+  if (path === "") return undefined;
+  if (logStreams.includes(path)) return `--audit-log must be the path of a file, and not ${JSON.stringify(path)}`;
+  if (settings["log-outputs"].some((output) => resolve(withoutFileScheme(output) ?? output) === resolve(path)))
+    return "--audit-log and --log-outputs must name different files";
+  const rotation = parseLogRotation(settings["log-rotation-config-json"]);
+  return typeof rotation === "string" ? rotation : undefined;
+}
+
+/** Call it only for settings that `findAuditProblem` accepts. */
+export function auditSettingsOf(settings: Settings): AuditSettings | undefined {
+  const path = settings["audit-log"];
+  if (path === "") return undefined;
+  return { path, rotation: parseLogRotation(settings["log-rotation-config-json"]) as LogRotation };
 }

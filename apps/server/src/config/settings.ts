@@ -284,6 +284,10 @@ const monitoring = {
     '{"maxsize": 100, "maxage": 0, "maxbackups": 0, "localtime": false, "compress": false}',
     "Configures log rotation if enabled with a JSON logger config.",
   ),
+  "audit-log": text(
+    "",
+    "File that gets a JSON line for each client request. It is always rotated, as --log-rotation-config-json says.",
+  ),
   "warning-apply-duration": duration(
     100,
     "Time duration after which a warning is generated if applying a request takes longer.",

@@ -5,6 +5,7 @@ import { findBackupProblem } from "./backup-settings.js";
 import { gateStates } from "./feature-gates.js";
 import { findJoinProblem } from "./join-settings.js";
 import type { LogLine } from "./log-line.js";
+import { findAuditProblem } from "./log-settings.js";
 import { type SettingName, settingNames, type Settings } from "./settings.js";
 import { findCompactionModeProblem } from "./store-settings.js";
 import { isQuoted } from "./stray-characters.js";
@@ -169,6 +170,7 @@ const rules: readonly Rule[] = [
     const count = settings["front-threads"];
     return count > apiThreadsMax ? `--front-threads is ${count}, and at most ${apiThreadsMax}` : undefined;
   },
+  findAuditProblem,
   findBackupProblem,
   findJoinProblem,
   ({ "max-data-format": format }) =>

@@ -181,7 +181,7 @@ class ServingMember implements RunningMember {
     const createBackup =
       config.backup && (await import("./process/open-backup.js")).openBackup(config.backup, config.memory, peerUrls);
     if (typeof createBackup === "string") return fatal("invalid backup settings", { error: createBackup });
-    const failure = checkBlockFile(config) ?? (await this.#checkNewPeer());
+    const failure = checkBlockFile(config) ?? (await this.#listeners.audit?.open()) ?? (await this.#checkNewPeer());
     if (failure !== undefined) return failure;
     // Counts keys and traffic for each of the configured key prefixes.
     const prefixes = new PrefixMetrics(config.metrics.prefixes, metrics);
@@ -205,6 +205,7 @@ class ServingMember implements RunningMember {
       this.#listeners.clients.calls.onHealthProbe(succeeded, seconds);
     this.#listeners.view.attach(createMemberView(member, versions, { clock: this.#ports.clock, onProbed }));
     this.#listeners.clients.cpuLimit = this.#cpuLimit;
+    this.#listeners.audit?.attach(member.state);
     this.#listeners.clients.attach(member.api, member.register, member.core.scheduling);
     this.#listeners.threads.attach(member);
     collectClientLoad(metrics, () => sumOfLoads([this.#listeners.clients.load(), this.#listeners.threads.load()]));
@@ -531,7 +532,7 @@ class ServingMember implements RunningMember {
     if (this.#runtime !== undefined) process.off("worker", this.#runtime.guard.onThreadStart);
     this.#cpuLimit.cancel();
     await this.#listeners.stopClients({ graceMs: 0 });
-    await this.#member?.stop();
+    await Promise.all([this.#member?.stop(), this.#listeners.audit?.close()]);
     this.#memoryLockedFile?.stop();
     await this.#network?.stop();
     this.#preparedDirectory?.lock.release();

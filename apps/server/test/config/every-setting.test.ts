@@ -144,6 +144,7 @@ const samples: Readonly<Record<SettingName, string | readonly [string, ...string
   "log-format": "console",
   "enable-log-rotation": ["true", "--log-outputs=/tmp/l"],
   "log-rotation-config-json": ['{"maxsize":5}', "--enable-log-rotation", "--log-outputs=/tmp/l"],
+  "audit-log": "/tmp/audit.log",
   "warning-apply-duration": "21ms",
   "warning-unary-request-duration": "22ms",
   "enable-distributed-tracing": "true",

@@ -1,4 +1,4 @@
-import type { LocalCaller, LocalOrigin } from "@quorate/transport";
+import { Code, type LocalCaller, type LocalOrigin, type Status } from "@quorate/transport";
 import type { HeaderPairs, HttpCall, HttpCalls, HttpInfo } from "@quorate/transport/internal";
 import { type AccessPolicy, checkAccess, allowedOrigin, corsHeaders } from "../http/access-checks.js";
 import { findPath } from "../http/request-path.js";
@@ -30,6 +30,9 @@ const heldBytesDefault = 536_870_912;
 /** A chunk is encoded in one step, so a longer one would delay heartbeats. */
 const responseChunkBytesMax = 67_108_864;
 
+/** Is told of a request for the method at `path` that is refused before it becomes a call. */
+type OnRefused = (path: string, info: HttpInfo, code: number) => void;
+
 /** The call metadata from a request's headers, and the headers to add to its response. */
 type ParsedHeaders = Readonly<{ parsed: CallMetadataResult; commonHeaders: HeaderPairs }>;
 
@@ -45,6 +48,7 @@ export class Gateway implements HttpCalls {
   readonly #caller: LocalCaller;
   readonly #isAuthEnabled: () => boolean;
   readonly #defer: DeferForClient;
+  readonly #onRefused: OnRefused | undefined;
   readonly #budget: BodyBudget;
   readonly #chunkBudget: ChunkBudget;
   readonly #mayAssemble: (bytes: number) => boolean;
@@ -56,12 +60,19 @@ export class Gateway implements HttpCalls {
    */
   constructor(
     options: GatewayOptions,
-    ports: { caller: LocalCaller; isAuthEnabled: () => boolean; defer: DeferForClient; unsentBytes: () => number },
+    ports: {
+      caller: LocalCaller;
+      isAuthEnabled: () => boolean;
+      defer: DeferForClient;
+      unsentBytes: () => number;
+      onRefused?: OnRefused | undefined;
+    },
   ) {
     this.#options = options;
     this.#caller = ports.caller;
     this.#isAuthEnabled = ports.isAuthEnabled;
     this.#defer = ports.defer;
+    this.#onRefused = ports.onRefused;
     this.#chunkBudget = { freeBytes: options.assembledBytesMax };
     // An assembled response is buffered in its socket in full, where a string takes twice its length. That must not use
     // up the memory of other clients. A short response is always allowed: it is no larger than one slice of a long one.
@@ -83,8 +94,13 @@ export class Gateway implements HttpCalls {
 
   readonly handle = (http: HttpCall): boolean => {
     const { info } = http;
-    if (info.method !== "POST" || !this.#isAllowed(info)) return false;
-    const route = routes.get(info.target) ?? routes.get(findPath(info.target) ?? "");
+    if (info.method !== "POST" || !this.#isAllowed(info)) {
+      const refused = this.#onRefused && routeOf(info);
+      if (refused)
+        this.#onRefused?.(refused.path, info, this.#isAllowed(info) ? Code.Unimplemented : Code.PermissionDenied);
+      return false;
+    }
+    const route = routeOf(info);
     if (route !== undefined) this.#serve(http, route);
     else if (info.isWebSocket === true) sendError(http, unknownPath, []);
     else return false;
@@ -97,10 +113,18 @@ export class Gateway implements HttpCalls {
 
   #serve(http: HttpCall, route: Route): void {
     const { commonHeaders, parsed } = this.#readHeaders(http);
-    if (parsed.kind === "refused") return sendError(http, errorResponseOf(parsed.status), commonHeaders);
-    if (parsed.isMethodOverridden) return sendError(http, wrongMethod, commonHeaders);
+    if (parsed.kind === "refused") return this.#refuse(http, route, parsed.status, commonHeaders);
+    if (parsed.isMethodOverridden) {
+      this.#onRefused?.(route.path, http.info, Code.Unimplemented);
+      return sendError(http, wrongMethod, commonHeaders);
+    }
     if (route.isClientStreaming) this.#serveRequestStream(http, route, parsed.origin, commonHeaders);
     else this.#serveSingleRequest(http, route, parsed.origin, commonHeaders);
+  }
+
+  #refuse(http: HttpCall, route: Route, status: Status, commonHeaders: HeaderPairs): void {
+    this.#onRefused?.(route.path, http.info, status.code);
+    sendError(http, errorResponseOf(status), commonHeaders);
   }
 
   /** A connection passes the same array when a client repeats its headers, so the result is cached by identity. */
@@ -125,7 +149,7 @@ export class Gateway implements HttpCalls {
   #serveSingleRequest(http: HttpCall, route: Route, origin: LocalOrigin, commonHeaders: HeaderPairs): void {
     const call = (body: Uint8Array): void => {
       const encodedRequest = encodeRequest(route, body, this.#options.nestedMessagesMax);
-      if ("code" in encodedRequest) return sendError(http, errorResponseOf(encodedRequest), commonHeaders);
+      if ("code" in encodedRequest) return this.#refuse(http, route, encodedRequest, commonHeaders);
       const localCall = this.#call(http, route, origin, commonHeaders);
       localCall.request(encodedRequest);
       localCall.halfClose();
@@ -135,7 +159,7 @@ export class Gateway implements HttpCalls {
         http,
         this.#budget,
         call,
-        (status) => sendError(http, errorResponseOf(status), commonHeaders),
+        (status) => this.#refuse(http, route, status, commonHeaders),
         this.#defer,
       ),
     );
@@ -173,6 +197,10 @@ export class Gateway implements HttpCalls {
     if (route.isServerStreaming) http.onDrain(resume);
     return localCall;
   }
+}
+
+function routeOf({ target }: HttpInfo): Route | undefined {
+  return routes.get(target) ?? routes.get(findPath(target) ?? "");
 }
 
 /**

@@ -2,7 +2,7 @@ export { ApiLayer } from "./api-layer.js";
 export { registerAuth } from "./auth-service.js";
 export type { EndedCall, RequestStages, TraceStore } from "./call-recorder.js";
 export type { CallStep, RequestSummary } from "./call-steps.js";
-export { connectionOf, reauthenticatesPerStream } from "./caller.js";
+export { callerOf, connectionOf, type LabeledPeer, reauthenticatesPerStream } from "./caller.js";
 export { registerCluster } from "./cluster-service.js";
 export { ConcurrencyCalls } from "./concurrency/concurrency-calls.js";
 export { registerElection } from "./concurrency/election-service.js";

@@ -4,7 +4,7 @@ import { existsSync, realpathSync } from "node:fs";
 import { dirname } from "node:path";
 
 /** The flags of all programs that take a path, or a URL or list that can contain one. */
-const pathFlag = /(^|-)(dir|file|cert|cacert|key|ca|outputs?|urls?|addr|endpoints)$|^(auth-token|as-etcd)$/;
+const pathFlag = /(^|-)(dir|file|cert|cacert|key|ca|outputs?|urls?|addr|endpoints)$|^(auth-token|as-etcd|audit-log)$/;
 
 const hasInvalidUtf8 = (text: string): boolean => text.includes("\ufffd") || !text.isWellFormed();
 

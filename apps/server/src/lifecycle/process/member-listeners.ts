@@ -3,6 +3,7 @@ import { rejectClientsAtPeerPort } from "@quorate/api/grpc";
 import { type Clock, type MemberId, type Random, silentLogger, silentMeter } from "@quorate/common";
 import type { Turn } from "@quorate/core/contract";
 import { historyPath, type PeerHistory } from "@quorate/core/origin";
+import { CallAuditor } from "@quorate/features/audit";
 import type { EtcdPages } from "@quorate/features/etcd-peers";
 import { createMeter } from "@quorate/telemetry";
 import {
@@ -40,6 +41,7 @@ import type { PeerRepair } from "../start/peer-repair.js";
 import type { RepairResult } from "../start/host.js";
 import { ApiThreads } from "../../serving/threads/api-threads.js";
 import type { StartContext } from "./daemon.js";
+import { MemberAudit } from "./member-audit.js";
 import { serveRepair } from "./serve-repair.js";
 
 export type ListenerDependencies = Readonly<{
@@ -67,6 +69,8 @@ export class MemberListeners {
   readonly clients: ClientServer;
   readonly threads: ApiThreads;
   readonly certificates: CertificateInventory;
+  /** Present with `--audit-log`. */
+  readonly audit: MemberAudit | undefined;
   readonly refusedPeers: RefusedPeers;
   /** What the HTTP endpoints know of the member. It exists before the member is open. */
   readonly view: DeferredMemberView;
@@ -99,6 +103,8 @@ export class MemberListeners {
     this.certificates = new CertificateInventory(certificateFilesOf(config), ports.clock);
     const { observeClient, recordClient, list } = this.certificates;
     collectCertificates(metrics, list);
+    const audit = config.audit && new MemberAudit(config.audit, context, ports.clock);
+    this.audit = audit;
     this.clients = new ClientServer(config, {
       ...ports,
       logger,
@@ -107,6 +113,7 @@ export class MemberListeners {
       pages,
       connectionLimit,
       observeClient,
+      auditor: audit && new CallAuditor((event) => audit.receive(0, event)),
     });
     this.threads = new ApiThreads(config, {
       ...ports,
@@ -117,6 +124,7 @@ export class MemberListeners {
       connectionLimit,
       fatal,
       recordClient,
+      audit,
     });
   }
 

@@ -40,17 +40,18 @@ export function findOtherOwner({ dataDir }: Config): number | undefined {
   return owner === 0 ? undefined : owner;
 }
 
-export function checkLogFiles({ log }: Config): StartFailure[] {
-  if (log.outputs.includes("/dev/null")) return [];
-  return log.outputs.flatMap((path) => {
-    if (logStreams.includes(path)) return [];
+export function checkLogFiles({ log, audit }: Config): StartFailure[] {
+  const outputs = log.outputs.includes("/dev/null") ? [] : log.outputs.filter((path) => !logStreams.includes(path));
+  const files = outputs.map((path) => ({ flag: "--log-outputs", path, isCreated: log.rotation !== undefined }));
+  if (audit !== undefined) files.push({ flag: "--audit-log", path: audit.path, isCreated: true });
+  return files.flatMap(({ flag, path, isCreated }) => {
     const error = !existsSync(path)
-      ? findDirectoryError(dirname(path), { isCreated: log.rotation !== undefined })
+      ? findDirectoryError(dirname(path), { isCreated })
       : statSync(path).isDirectory()
         ? `${path} is a directory`
         : findAccessError(path, W_OK);
     const problem = error ?? (path.endsWith("/") ? `${path} is not the name of a file` : findNameError(path));
-    return problem === undefined ? [] : [fatal(`--log-outputs: ${problem}`)];
+    return problem === undefined ? [] : [fatal(`${flag}: ${problem}`)];
   });
 }
 

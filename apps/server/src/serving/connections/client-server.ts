@@ -2,6 +2,7 @@ import { Gateway } from "@quorate/api/gateway";
 import { type ApiLayer, logRequestStats, registerInterceptors } from "@quorate/api/grpc";
 import type { Clock, Random, Tracer } from "@quorate/common";
 import type { CpuLimit, Turn } from "@quorate/core/contract";
+import type { CallAuditor } from "@quorate/features/audit";
 import { type AppLogger, createMeter, type Metrics } from "@quorate/telemetry";
 import {
   type ConnectionRoom,
@@ -51,6 +52,8 @@ export type ClientServerPorts = Readonly<{
   threads?: number;
   /** Is notified of the certificates that clients present. */
   observeClient?: ClientObserver | undefined;
+  /** Present with `--audit-log`. */
+  auditor?: CallAuditor | undefined;
 }>;
 
 /**
@@ -103,6 +106,7 @@ export class ClientServer {
   attach(api: ApiLayer, register: (services: GrpcServices) => void, scheduling?: Scheduling): void {
     this.#api = api;
     this.#connectionScheduler.scheduling = scheduling;
+    this.#ports.auditor?.attach(this.#services, api);
     registerInterceptors(this.#services, api, (call) => this.calls.onCallStart(call));
     register(this.#services);
     const listeners = this.#listeners.map(({ listener }) => listener);
@@ -203,7 +207,8 @@ export class ClientServer {
   };
 
   readonly #onHandled: NonNullable<ListenerOptions["onHandled"]> = (call, code, startedMs, response) => {
-    const { clock, logger } = this.#ports;
+    const { clock, logger, auditor } = this.#ports;
+    auditor?.ended(call, code, response);
     const endedMs = clock.monotonicMs();
     const tookMs = endedMs - startedMs;
     this.#api?.recorder.onCallEnded(call, code, startedMs, endedMs);
@@ -229,6 +234,7 @@ export class ClientServer {
       isAuthEnabled,
       defer: (run, peer) => this.#connectionScheduler.defer(peer, run),
       unsentBytes: () => this.unsentBytes(),
+      onRefused: this.#ports.auditor?.refused.bind(this.#ports.auditor),
     });
   }
 }

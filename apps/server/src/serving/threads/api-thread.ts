@@ -5,6 +5,7 @@ import { bufferBound } from "@quorate/common/internal";
 import { schedulingOf, type ToCore } from "@quorate/core/contract";
 import { Flows, Scheduler } from "@quorate/core/schedule";
 import { RequestIds } from "@quorate/core/wire";
+import { type AuditEvent, CallAuditor } from "@quorate/features/audit";
 import { ThreadLoad } from "@quorate/features/usage";
 import {
   type AppLogger,
@@ -66,6 +67,7 @@ class ApiThread {
     sendRequest: (id, request) => this.#post({ kind: "page", id, request }),
     cancel: (id) => this.#post({ kind: "page-gone", id }),
   });
+  readonly #auditEvents: AuditEvent[] = [];
   #tracing: Tracing | undefined;
   #waits: ThreadWaits | undefined;
   #clientServer: ClientServer | undefined;
@@ -110,6 +112,12 @@ class ApiThread {
       tracer: this.#tracing?.tracer("@quorate/transport"),
       pages: this.#pages.handle,
       threads: config.apiThreads,
+      auditor:
+        config.audit &&
+        new CallAuditor((event) => {
+          this.#auditEvents.push(event);
+          this.#scheduleFlush();
+        }),
       connectionLimit: new ConnectionRoom(connectionLimit),
       observeClient: observeClients(
         (observation) => this.#post({ kind: "client-certificate", observation }),
@@ -236,12 +244,18 @@ class ApiThread {
     this.#localReads?.flush();
     this.#boundBuffers();
     this.#isFlushScheduled = false;
+    this.#flushAuditEvents();
     if (this.#requests.isEmpty) return;
     const waits = this.#waits?.take();
     if (waits !== undefined) this.#post(waits);
     const packed = this.#requests.take();
     this.#port.postMessage(packed, [packed]);
   };
+
+  /** The audit log must learn of a request before the core runs it. */
+  #flushAuditEvents(): void {
+    if (this.#auditEvents.length > 0) this.#post({ kind: "audit", events: this.#auditEvents.splice(0) });
+  }
 
   async #reportMetrics(): Promise<void> {
     const counts = await this.#metrics.takeCounts();
@@ -259,6 +273,7 @@ class ApiThread {
   async #stop({ graceMs }: { graceMs: number }): Promise<void> {
     await this.#clientServer?.stop({ graceMs });
     this.#api?.stop();
+    this.#flushAuditEvents();
     this.#localReads?.close();
     await this.#tracing?.shutdown();
     await this.#reportMetrics();

@@ -1,5 +1,6 @@
 import type { EndedCall, Readiness } from "@quorate/api/grpc";
 import type { Tracer, Clock } from "@quorate/common";
+import type { AuditEvent } from "@quorate/features/audit";
 import type { AppLogger, Metrics } from "@quorate/telemetry";
 import type { CounterCell, Family } from "@quorate/telemetry/internal";
 import type { ConnectionRoom, HttpHandler } from "@quorate/transport";
@@ -27,6 +28,7 @@ type ApiThreadsPorts = Readonly<{
   /** The limit on client connections. */
   connectionLimit: ConnectionRoom;
   recordClient?: (observation: ClientObservation) => void;
+  audit?: Readonly<{ receive(threadIndex: number, event: AuditEvent): void }> | undefined;
   /** Called when a thread has died. The member must stop, or some of its connections would go unserved. */
   fatal: (error: Error) => void;
 }>;
@@ -252,6 +254,9 @@ export class ApiThreads {
         return this.#member?.core.addLoad(message.period);
       case "client-certificate":
         return this.#ports.recordClient?.(message.observation);
+      case "audit":
+        for (const event of message.events) this.#ports.audit?.receive(thread.threadIndex, event);
+        return;
       case "stopped":
         return thread.stopped();
     }

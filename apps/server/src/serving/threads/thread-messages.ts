@@ -1,6 +1,7 @@
 import type { EndedCall, Readiness, RequestStages } from "@quorate/api/grpc";
 import type { MemberId } from "@quorate/common";
 import type { ApiThreadSlot } from "@quorate/core/wire";
+import type { AuditEvent } from "@quorate/features/audit";
 import type { LoadPeriod } from "@quorate/features/usage";
 import type { MirrorPlace } from "@quorate/mvcc";
 import type { LineFacts } from "@quorate/telemetry";
@@ -95,4 +96,5 @@ export type FromApiThread =
   /** The reads that the thread has served itself. */
   | { kind: "load"; period: LoadPeriod }
   | { kind: "client-certificate"; observation: ClientObservation }
+  | { kind: "audit"; events: readonly AuditEvent[] }
   | { kind: "stopped" };

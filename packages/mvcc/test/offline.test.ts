@@ -1,8 +1,16 @@
 import { crc32c } from "@quorate/common/internal/crc32c";
 import * as fc from "fast-check";
 import { writeFileSync } from "node:fs";
+import { DatabaseSync } from "node:sqlite";
 import { afterEach, describe, expect, it } from "vitest";
-import { type BuiltState, DatabaseBuilder, DatabaseReader, type Mvcc, type StoredRecord } from "../src/index.js";
+import {
+  type BuiltState,
+  checkDatabase,
+  DatabaseBuilder,
+  DatabaseReader,
+  type Mvcc,
+  type StoredRecord,
+} from "../src/index.js";
 import { bytes, mustOpen, removeScratch, scratchDirectory, text } from "./support/open.js";
 import { compactFully, everything, put, remove, revision } from "./support/write.js";
 
@@ -90,6 +98,34 @@ describe("DatabaseReader and DatabaseBuilder", () => {
       ),
       { numRuns: 12 },
     );
+  });
+
+  it("write the rows that the store wrote, whether they index the keys in one pass or in many", async () => {
+    const steps = Array.from({ length: 1500 }, (_, i): Step => {
+      const key = `key-${i % 4 === 0 ? i % 40 : (i * 7919) % 400}`;
+      return { kind: i % 11 === 0 ? "remove" : "put", key };
+    });
+    const { path } = await closedFile(steps.toSpliced(500, 0, { kind: "compact" }));
+    const rowsOf = (file: string) => {
+      using db = new DatabaseSync(file, { readOnly: true });
+      // A rebuild closes the gaps that the compaction has left in the row IDs, and keeps the index entries below it.
+      return [
+        "h.main, h.kind, hex(h.record), p.main AS before FROM history h LEFT JOIN history p ON p.seq = h.previous",
+        "hex(key), mod, created, version, lease, main FROM latest JOIN history USING (seq)",
+        "hex(key), v.main, kind FROM versions v JOIN history USING (seq) WHERE v.main > 500",
+      ].map((query) =>
+        db
+          .prepare(`SELECT ${query} ORDER BY 1, 2`)
+          .all()
+          .map((row) => Object.values(row).join()),
+      );
+    };
+    const expected = rowsOf(path);
+    for (const cacheBytes of [undefined, 30_000, 3000]) {
+      const copy = rebuild(path, undefined, cacheBytes);
+      checkDatabase(copy);
+      expect(rowsOf(copy)).toEqual(expected);
+    }
   });
 
   it("keep a revision without a key, which nobody sees but the hash", async () => {

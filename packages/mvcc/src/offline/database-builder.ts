@@ -1,28 +1,34 @@
 import { assert, type Revision } from "@quorate/common";
-import type { Statement } from "better-sqlite3";
 import { BackendWriter } from "../backend/write/writer.js";
-import { syncFile } from "../backend/file/files.js";
+import { fileBytes, syncFile } from "../backend/file/files.js";
+import { WritableFile } from "../backend/file/writable-file.js";
 import { readBuckets } from "../backend/format/backend-state.js";
 import { type Connection, isBlankSql, openForBuilding, reopenForBuilding } from "../backend/format/schema.js";
 import { reportGarbage } from "../backend/threads/garbage.js";
 import type { BucketChange, DataFormat, EntryId } from "../mvcc.js";
 import { blankRecord, keyEndOf } from "../record/record.js";
 import { checkRecord, type RecordPosition } from "./check-record.js";
+import { PendingKeys } from "./pending-keys.js";
 import { RecordBatch } from "./record-batch.js";
 import type { StoredRecord } from "./stored-record.js";
 
 const cacheBytesDefault = 32 * 1024 * 1024;
-/** The size of a batch of records that are sorted and written together. Larger batches revisit fewer pages. */
-const batchShareOfCache = 1 / 4;
-const batchRecordsMax = 25_000;
+/** Both tables are written in order, which needs few pages. */
+const pageCacheShare = 1 / 4;
+/** A batch of records this small stays in the processor's cache until it is written. */
+const batchShare = 1 / 64;
+/** The disk writes the file in steps of this size while it is built, so that little is left for the sync. */
+const writeBackBytes = 16 * 1024 * 1024;
 
 type BuilderOptions = Readonly<{
-  /** The size of the page cache, 32 MiB by default. Buffers grow with it. */
+  /** The memory for keys that are sorted together, 32 MiB by default. The page cache and buffers grow with it. */
   cacheBytes?: number | undefined;
   /** 2 by default. */
   format?: DataFormat | undefined;
   /** Continues a verified copy of a database instead of creating a file. Its side tables are emptied. */
   keepsRecords?: boolean | undefined;
+  /** Is called with each added record, as a `DatabaseReader` will return it. Its bytes are valid during the call. */
+  onRecord?: ((stored: StoredRecord) => void) | undefined;
 }>;
 
 /** The state of a store apart from its records. */
@@ -42,9 +48,13 @@ export class DatabaseBuilder {
   readonly #path: string;
   readonly #db: Connection;
   readonly #writer: BackendWriter;
-  readonly #latest: Statement;
+  readonly #keys: PendingKeys;
   readonly #bucketChanges: BucketChange[] = [];
   readonly #batch: RecordBatch;
+  readonly #onRecord: BuilderOptions["onRecord"];
+  #file: WritableFile | undefined;
+  /** The length of the file when its write-back was last started. */
+  #writtenBackBytes = 0;
   #lastRowId = 0;
   /** Undefined until the records that were kept have been searched. */
   #lastBlankRowId: number | undefined;
@@ -54,12 +64,14 @@ export class DatabaseBuilder {
   /** @throws MvccError "mvcc/cannot-open" when there is a file already, or none can be made. */
   constructor(path: string, options: BuilderOptions = {}) {
     const { cacheBytes = cacheBytesDefault, format, keepsRecords } = options;
-    this.#batch = new RecordBatch(Math.ceil(cacheBytes * batchShareOfCache));
+    this.#batch = new RecordBatch(Math.ceil(cacheBytes * batchShare));
     this.#path = path;
-    const db = (keepsRecords ? reopenForBuilding : openForBuilding)({ path, pageBytes: 4096, cacheBytes, format });
+    this.#onRecord = options.onRecord;
+    const settings = { path, pageBytes: 4096, cacheBytes: cacheBytes * pageCacheShare, format };
+    const db = (keepsRecords ? reopenForBuilding : openForBuilding)(settings);
     this.#db = db;
     this.#writer = new BackendWriter(db);
-    this.#latest = db.prepare("SELECT seq FROM latest WHERE key = ?").pluck();
+    this.#keys = new PendingKeys(db, this.#writer, cacheBytes);
     this.#lastRowId = this.#writer.state.lastRowId;
     this.#last = db.prepare<[], RecordPosition>("SELECT main, sub FROM history ORDER BY seq DESC LIMIT 1").get();
     this.#lastBlankRowId = keepsRecords ? undefined : 0;
@@ -77,13 +89,17 @@ export class DatabaseBuilder {
    */
   add(stored: StoredRecord): void {
     const { main, sub, isDeletion, record } = stored;
-    const version = checkRecord(stored, this.#last);
+    const numbers = checkRecord(stored, this.#last);
     const isBlank = record.length === 0;
     // A deletion is stored with nothing but its key.
     const bytes = isBlank ? blankRecord : isDeletion ? record.subarray(0, keyEndOf(record)) : record;
-    if (this.#batch.count === batchRecordsMax || !this.#batch.fits(bytes)) this.#write();
-    this.#batch.add(bytes, { revision: main, sub, version, previousRowId: isBlank ? this.#replaceBlank() : 0 });
+    if (!this.#batch.fits(bytes)) this.#write();
+    const supersededRowId = this.#keys.add(bytes, main, numbers);
+    const previousRowId = isBlank ? this.#replaceBlank() : supersededRowId;
+    this.#batch.add(bytes, { revision: main, sub, version: numbers.version, previousRowId });
+    this.#lastRowId++;
     this.#last = { main, sub };
+    this.#onRecord?.({ main, sub, isDeletion: isDeletion && !isBlank, record: isBlank ? record : bytes });
     reportGarbage(record.length); // The caller has read it into a buffer that is no longer needed.
   }
 
@@ -97,6 +113,7 @@ export class DatabaseBuilder {
     const { applied, revision, compactedRevision, finishedCompaction } = state;
     assert(revision >= this.revision, "a store's revision is that of its last record, or later");
     this.#write();
+    this.#keys.write();
     this.#writer.flush({
       batches: [],
       bucketChanges: this.#bucketChanges,
@@ -111,23 +128,34 @@ export class DatabaseBuilder {
     this.#writer.inTransaction(() =>
       this.#writer.writeState({ finishedPlusOne: finishedCompaction === undefined ? 0 : finishedCompaction + 1 }),
     );
-    this.#db.close();
+    this.#close();
     syncFile(this.#path);
   }
 
   /** Ends the work. The unfinished file is left to the caller. */
   abort(): void {
+    this.#close();
+  }
+
+  #close(): void {
     this.#db.close();
+    this.#file?.close();
   }
 
   /** All batches are one transaction, which `finish` commits, so that no page is written for each of them. */
   #write(): void {
-    if (this.#batch.count === 0) return;
-    const firstRowId = this.#lastRowId + 1;
-    this.#lastRowId += this.#batch.count;
-    const batch = this.#batch.take(firstRowId, (key) => (this.#latest.get(key) as number | undefined) ?? 0);
+    if (this.#batch.bytes === 0) return;
     const state = { lastRowId: this.#lastRowId, revision: this.revision };
-    this.#writer.flush({ batches: [batch], bucketChanges: [], state, isPart: true });
+    this.#writer.flush({ batches: [this.#batch.take()], bucketChanges: [], state, isPart: true, defersKeys: true });
+    this.#startWriteBack();
+  }
+
+  #startWriteBack(): void {
+    const end = fileBytes(this.#path);
+    if (end - this.#writtenBackBytes < writeBackBytes) return;
+    this.#file ??= WritableFile.openIfPossible(this.#path);
+    this.#file?.writeBack([[this.#writtenBackBytes, end]], "start");
+    this.#writtenBackBytes = end;
   }
 
   /**
@@ -139,7 +167,7 @@ export class DatabaseBuilder {
     const previousRowId =
       this.#lastBlankRowId ??
       (this.#db.prepare(`SELECT ifnull(max(seq), 0) FROM history WHERE ${isBlankSql}`).pluck().get() as number);
-    this.#lastBlankRowId = this.#lastRowId + this.#batch.count + 1;
+    this.#lastBlankRowId = this.#lastRowId + 1;
     return previousRowId;
   }
 }

@@ -6,6 +6,7 @@ import { verifyAll } from "../backend/verify/verify.js";
 import { MvccError } from "../mvcc-error.js";
 import { isBlank } from "../record/record.js";
 import { checkRecord, type RecordPosition } from "./check-record.js";
+import type { StoredRecord } from "./stored-record.js";
 
 const incrementalVacuum = 2;
 const noRecord = new Uint8Array(0);
@@ -15,9 +16,10 @@ const noRecord = new Uint8Array(0);
  * current format and nothing but the store's tables, and passes `checkDatabase` and the builder's checks. Rows are
  * copied, not pages, because the unused space of a file holds compacted values and deleted users.
  * @param to must not exist.
+ * @param onRecord is called with each record that has passed the checks.
  * @returns false, and leaves nothing at `to`, if the database has to be rebuilt.
  */
-export function copyIfReusable(from: string, to: string): boolean {
+export function copyIfReusable(from: string, to: string, onRecord?: (stored: StoredRecord) => void): boolean {
   try {
     const isCopied = withCheckedDatabase(from, (db) => {
       if (!hasOwnSchemaOnly(db) || !isConverted(db)) return false;
@@ -27,7 +29,7 @@ export function copyIfReusable(from: string, to: string): boolean {
       db.prepare("VACUUM INTO ?").run(to);
       return true;
     });
-    if (isCopied) withCheckedDatabase(to, verify);
+    if (isCopied) withCheckedDatabase(to, (db) => verify(db, onRecord));
     return isCopied;
   } catch (error) {
     if (!(error instanceof MvccError)) throw error;
@@ -47,12 +49,13 @@ function hasOwnSchemaOnly(db: Connection): boolean {
   );
 }
 
-function verify(db: Connection): void {
+function verify(db: Connection, onRecord?: (stored: StoredRecord) => void): void {
   let last: RecordPosition | undefined;
   const slices = verifyAll(db, {
     checkRecord: ({ main, sub, kind }, record) => {
       const stored = { main, sub, isDeletion: kind === rowKind.deletion, record: isBlank(record) ? noRecord : record };
       checkRecord(stored, last);
+      onRecord?.(stored);
       last = stored;
     },
   });

@@ -1,5 +1,6 @@
 import { assert } from "@quorate/common";
 import type { LongRecord } from "./long-record.js";
+import { parseRecord, type RecordMetadata } from "./record.js";
 
 // A flush batch carries the changes of one memtable to the store thread. It is one buffer that is transferred, which
 // avoids cloning an object for each change. Each change is a header, followed by its record:
@@ -36,6 +37,11 @@ const sparseIndexInterval = 8;
 /** True when the put gets a row in `versions`. */
 export function hasSparseIndexEntry(version: number): boolean {
   return version % sparseIndexInterval === 0;
+}
+
+/** The `kind` of a change. @param version 0 for a deletion. */
+export function kindOf(version: number): number {
+  return version === 0 ? 1 : hasSparseIndexEntry(version) ? 2 : 0;
 }
 
 /** Smaller buffers are not worth pooling. */
@@ -77,17 +83,11 @@ function newMemory(length: number): ArrayBuffer {
 
 /** Writes the header of a change at `at`. */
 export function writeChangeHeader(view: DataView, at: number, recordBytes: number, change: ChangeHeaderFields): void {
-  const { version } = change;
   view.setUint32(at, recordBytes, true);
-  view.setUint8(at + 4, version === 0 ? 1 : hasSparseIndexEntry(version) ? 2 : 0);
+  view.setUint8(at + 4, kindOf(change.version));
   view.setUint32(at + 5, change.sub, true);
   view.setFloat64(at + 9, change.revision, true);
-  writePreviousRowId(view, at, change.previousRowId);
-}
-
-/** Sets the superseded row in the header at `at`. */
-export function writePreviousRowId(view: DataView, at: number, previousRowId: number): void {
-  view.setFloat64(at + 17, previousRowId, true);
+  view.setFloat64(at + 17, change.previousRowId, true);
 }
 
 /** Encodes a flush batch. Changes that are adjacent in memory, headers included, take a single copy. */
@@ -179,6 +179,15 @@ export class FlushBatchCursor {
   /** The row ID of the superseded version, or 0 if there is none. */
   get previous(): number {
     return this.#view.getFloat64(this.recordStart - changeHeaderBytes + 17, true);
+  }
+
+  get supersedes(): boolean {
+    return this.previous !== 0;
+  }
+
+  /** The numbers in the record of a put. */
+  metadata(): RecordMetadata {
+    return parseRecord(this.batch, this.recordStart, this.recordEnd);
   }
 
   /** A view of the record. */

@@ -123,7 +123,7 @@ export function openForWriting(settings: WriterSettings): Connection {
 }
 
 /**
- * Creates a database that is not read until it is complete. It has no journal on disk and is not synced, so it must be
+ * Creates a database that is not read until it is complete. It has no journal and is not synced, so it must be
  * discarded after a failure.
  * @throws MvccError "mvcc/cannot-open" if the file exists.
  */
@@ -131,11 +131,14 @@ export function openForBuilding(settings: WriterSettings): Connection {
   return withOpenErrors(settings.path, () => {
     if (fileBytes(settings.path) > 0) throw withCode("mvcc/file-exists", new Error("there is a file already"));
     createPrivateFile(settings.path);
-    return openForCopy(settings);
+    const db = openForCopy(settings);
+    // Even a journal in memory copies the pages that each statement changes. The library guards this setting.
+    closeOnError(db, () => setPragma(db.unsafeMode(true), "journal_mode", "off"));
+    return db.unsafeMode(false);
   });
 }
 
-/** As `openForBuilding`, in an empty file. @throws SQLite's error. */
+/** As `openForBuilding`, in an empty file and with a journal in memory. @throws SQLite's error. */
 export function openForCopy(settings: WriterSettings): Connection {
   const db = new Database(settings.path);
   return closeOnError(db, () => {

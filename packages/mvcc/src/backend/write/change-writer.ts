@@ -1,5 +1,5 @@
 import type { DataFormat } from "../../mvcc.js";
-import { keyEndOf, keyStartOf, parseRecord } from "../../record/record.js";
+import { keyEndOf, keyStartOf, type RecordMetadata } from "../../record/record.js";
 import type { FlushBatchCursor } from "../../record/flush-batch.js";
 import { BulkInsert } from "./bulk-insert.js";
 import type { PartitionWriter } from "./partition-writer.js";
@@ -14,6 +14,15 @@ import { KeyList, type SortedKeys } from "./sorted-keys.js";
  * With their index pages, this many bytes of records fill about one of the small steps in which pages go to the disk.
  */
 const stepBytes = 768 * 1024;
+
+/** A cursor over consecutive changes, indexed from 0, with what the indexes store of each. */
+export type IndexedChanges = Pick<FlushBatchCursor, "moveTo" | "kind" | "main"> &
+  Readonly<{
+    /** Whether the key existed before the change. */
+    supersedes: boolean;
+    /** The numbers of a put. */
+    metadata(): Omit<RecordMetadata, "modRevision">;
+  }>;
 
 /**
  * Writes the changes of a flush to the tables `history` (one row for each change), `latest` (the live keys) and
@@ -54,20 +63,21 @@ export class ChangeWriter {
    * @param step is called before each `stepBytes` of stored records.
    * @returns what compression has saved.
    */
-  write(changes: FlushBatchCursor, firstRowId: number, step: () => void = () => {}): CompressionSavings {
+  write(changes: FlushBatchCursor, firstRowId: number, step?: () => void): CompressionSavings {
     this.#keys.clear();
-    const savings = this.#appendHistory(changes, firstRowId, step);
-    this.#writeKeys(changes, this.#keys.sorted(), firstRowId);
+    const savings = this.appendHistory(changes, firstRowId, step, this.#keys);
+    this.writeKeys(changes, this.#keys.sorted(), firstRowId);
     return savings;
   }
 
-  #appendHistory(changes: FlushBatchCursor, firstRowId: number, step: () => void): CompressionSavings {
+  /** The first half of `write`. @param keys collects the key of each change. */
+  appendHistory(changes: FlushBatchCursor, firstRowId: number, step?: () => void, keys?: KeyList): CompressionSavings {
     const [rows, encoder] = [this.#history, this.#encoder];
     for (let index = 0, untilStep = 0; index < changes.length; index++) {
-      for (; untilStep <= 0; untilStep += stepBytes) step();
+      for (; untilStep <= 0; untilStep += stepBytes) step?.();
       changes.moveTo(index);
       const { batch, recordStart, recordEnd } = changes;
-      this.#keys.add(batch, keyStartOf(batch, recordStart), keyEndOf(batch, recordStart));
+      keys?.add(batch, keyStartOf(batch, recordStart), keyEndOf(batch, recordStart));
       encoder?.encode(batch, recordStart, recordEnd);
       if (encoder === undefined) rows.beginRow(batch, recordStart, recordEnd);
       else rows.beginRow(encoder.bytes, encoder.start, encoder.end);
@@ -87,8 +97,11 @@ export class ChangeWriter {
     return encoder?.finish() ?? noSavings;
   }
 
-  /** Updates the indexes once for each key, in key order, so that the pages of `latest` are visited sequentially. */
-  #writeKeys(changes: FlushBatchCursor, keys: SortedKeys, firstRowId: number): void {
+  /**
+   * The second half of `write`. It updates the indexes once for each key, in key order, so that the pages of `latest`
+   * are visited sequentially.
+   */
+  writeKeys(changes: IndexedChanges, keys: SortedKeys, firstRowId: number): void {
     const { bytes, starts, originalIndexes } = keys;
     const removed: number[] = [];
     for (let first = 0, next = 0; first < originalIndexes.length; first = next) {
@@ -96,7 +109,7 @@ export class ChangeWriter {
       const [start, end] = [starts[first] as number, starts[first + 1] as number];
       if (start === end) continue; // A blank record, which stands for an empty revision from etcd, has no key.
       changes.moveTo(originalIndexes[first] as number);
-      const existed = changes.previous !== 0;
+      const existed = changes.supersedes;
       for (let i = first; i < next; i++) {
         const index = originalIndexes[i] as number;
         changes.moveTo(index);
@@ -107,7 +120,7 @@ export class ChangeWriter {
       }
       const exists = changes.kind !== rowKind.deletion;
       if (exists) {
-        const { createRevision, version, lease } = parseRecord(changes.batch, changes.recordStart, changes.recordEnd);
+        const { createRevision, version, lease } = changes.metadata();
         const rowId = firstRowId + (originalIndexes[next - 1] as number);
         this.#latest.beginRow(bytes, start, end);
         this.#latest.count(rowId);

@@ -1,6 +1,7 @@
 // Sorts the keys of a flush, so that it writes the key index in order. A flush has tens of thousands of keys, so they
 // stay in one buffer and are sorted as numbers, four bytes at a time.
 import { assert } from "@quorate/common";
+import { keyHashOf } from "../../cache/key-hash.js";
 
 /** The number of key bytes that one sorting pass compares. */
 const bytesPerPass = 4;
@@ -30,11 +31,25 @@ export class KeyList {
   }
 
   add(source: Uint8Array, start: number, end: number): void {
-    const at = this.#starts[this.#starts.length - 1] as number;
+    const at = this.bytes;
     const next = at + end - start;
     if (next > this.#bytes.length) this.#grow(next);
     copyBytes(source, { start, end }, this.#bytes, at);
     this.#starts.push(next);
+  }
+
+  /** The total length of the keys. */
+  get bytes(): number {
+    return this.#starts[this.#starts.length - 1] as number;
+  }
+
+  hashAt(index: number, seed: number): number {
+    return keyHashOf(this.#bytes, this.#starts[index] as number, this.#starts[index + 1] as number, seed);
+  }
+
+  areEqual(one: number, other: number): boolean {
+    const [bytes, starts] = [this.#bytes, this.#starts];
+    return !isBefore(bytes, starts, 0, one, other) && !isBefore(bytes, starts, 0, other, one);
   }
 
   /** Puts the keys in order. Equal ones stay in the order in which they were added. */

@@ -6,8 +6,9 @@ import { bytesFromLatin1 } from "../../record/key-range.js";
 import { FlushBatchCursor } from "../../record/flush-batch.js";
 import { addToDigest, computeDigest, digestNames, storedDigest } from "../format/bucket-digest.js";
 import { advanceStamp, metaChecksumName, readBuckets, readMeta, stateNames, stateOf } from "../format/backend-state.js";
-import { ChangeWriter } from "./change-writer.js";
+import { ChangeWriter, type IndexedChanges } from "./change-writer.js";
 import { PartitionWriter } from "./partition-writer.js";
+import type { SortedKeys } from "./sorted-keys.js";
 import type { PartitionEdits } from "../format/partitions.js";
 import type { BackendContents, BackendSize, BackendState } from "../jobs.js";
 import { bucketChecksum, metaChecksum } from "../format/row-checksums.js";
@@ -17,13 +18,15 @@ import { hasUnusedPagesTable, readUnusedPages, writeUnusedPages } from "../forma
 
 /**
  * What a flush writes: `batches` of packed key changes, and changes to the side tables (etcd's other buckets). With
- * `isPart`, the transaction stays open for the next flush.
+ * `isPart`, the transaction stays open for the next flush. With `defersKeys`, only the history is written, and
+ * `flushKeys` must index the changes before the commit.
  */
 type FlushedChanges = Readonly<{
   batches: readonly Uint8Array[];
   bucketChanges: readonly BucketChange[];
   state: Partial<BackendState> & Pick<BackendState, "lastRowId" | "revision">;
   isPart?: boolean;
+  defersKeys?: boolean;
 }>;
 
 /**
@@ -106,7 +109,9 @@ export class BackendWriter {
     const writer = changes.length === 0 ? undefined : this.#changeWriter();
     const write = (): PartitionEdits => {
       for (const run of job.batches) this.#contentChecksum = crc32c(run, this.#contentChecksum);
-      const savings = writer?.write(changes, firstRowId, step) ?? noSavings;
+      const savings =
+        (job.defersKeys ? writer?.appendHistory(changes, firstRowId) : writer?.write(changes, firstRowId, step)) ??
+        noSavings;
       let { bucketRows, appliedIndex } = this.state;
       if (this.#format === 2) this.#digest = storedDigest(this.#meta, appliedIndex) ?? computeDigest(this.#db);
       for (const change of bucketChanges) bucketRows += this.#changeBucket(change);
@@ -118,6 +123,16 @@ export class BackendWriter {
     const edits = this.inTransaction(write, { staysOpen: job.isPart === true });
     this.#end = { lastRowId: state.lastRowId, lastRevision: state.revision };
     return edits;
+  }
+
+  /** Indexes the changes of any number of flushes with `defersKeys`, and leaves the transaction open. */
+  flushKeys(changes: IndexedChanges, keys: SortedKeys, firstRowId: number): void {
+    const writer = this.#changeWriter();
+    const write = (): void => {
+      writer.writeKeys(changes, keys, firstRowId);
+      this.#partitions.finishFlush();
+    };
+    this.inTransaction(write, { staysOpen: true });
   }
 
   /**

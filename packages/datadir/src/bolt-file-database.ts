@@ -1,7 +1,7 @@
 import { BoltDatabase, BoltFile, checkPages, type PackedEntries } from "@quorate/bbolt";
 import { asDatadirError } from "./datadir-error.js";
 import type { BucketEntry, EtcdDatabase } from "./etcd-database.js";
-import type { PackableEntries } from "./packed-records.js";
+import { type PackableEntries, RecordCursor } from "./packed-records.js";
 
 /** Reads etcd's bbolt file. The file must not be written to meanwhile. */
 export class BoltFileDatabase implements EtcdDatabase {
@@ -62,6 +62,15 @@ export class BoltFileDatabase implements EtcdDatabase {
     } catch (error) {
       throw asDatadirError(error, this.#path);
     }
+  }
+
+  /** Reads all records to find the revision of the last one. @returns 1 if there is none. */
+  lastRevision(): number {
+    let revision = 1;
+    for (const batch of this.#packed("key")) {
+      for (const cursor = new RecordCursor(batch); cursor.next();) if (cursor.isRecord) revision = cursor.id.main;
+    }
+    return revision;
   }
 
   /** Reads the whole file and verifies its structure. @throws DatadirError "datadir/corrupt". */

@@ -1,5 +1,5 @@
 import type { MemberId, Revision } from "@quorate/common";
-import { DatabaseBuilder, type DataFormat, type EntryId } from "@quorate/mvcc";
+import { DatabaseBuilder, type DataFormat, type EntryId, type StoredRecord } from "@quorate/mvcc";
 import { copyIfReusable } from "@quorate/mvcc/internal";
 import { confStateOf, confStateToJson } from "./conf-state-json.js";
 import { compactionOf, type EtcdDatabase, metaNames, readMeta } from "./etcd-database.js";
@@ -31,6 +31,8 @@ export type OwnDatabaseOptions = Readonly<{
   format?: DataFormat | undefined;
   /** Called periodically with the number of records copied. */
   onProgress?: ((changes: number) => void) | undefined;
+  /** Called with each record of the new database. Its bytes are valid during the call. */
+  onRecord?: ((stored: StoredRecord) => void) | undefined;
 }>;
 
 type BuiltDatabase = { members: readonly MemberRecord[]; revision: Revision; compactedRevision: Revision | undefined };
@@ -72,7 +74,7 @@ export function copyOwnDatabase(
   options: OwnDatabaseOptions,
 ): BuiltDatabase | undefined {
   checkDistinctNames(source, from);
-  if (!copyIfReusable(file, to)) return undefined;
+  if (!copyIfReusable(file, to, options.onRecord)) return undefined;
   const withoutRecords = {
     names: source.names,
     entries: (name: string) => (name === "key" ? [] : source.entries(name)),

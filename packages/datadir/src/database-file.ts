@@ -8,9 +8,10 @@ import { QuorateDatabase } from "./quorate-database.js";
 
 /**
  * An open database file in etcd's or Quorate's format. `names` lists its buckets, and `dataBytes` is its size without
- * an appended digest or unused space after its pages.
+ * an appended digest or unused space after its pages. `lastRevision` reads all records of etcd's format.
  */
-export type DatabaseFile = EtcdDatabase & Readonly<{ kind: "etcd" | "quorate"; dataBytes: number; close(): void }>;
+export type DatabaseFile = EtcdDatabase &
+  Readonly<{ kind: "etcd" | "quorate"; dataBytes: number; lastRevision(): number; close(): void }>;
 
 /** The size of the SHA-256 digest that is appended to a snapshot. */
 const digestBytes = 32;
@@ -33,6 +34,7 @@ export function openDatabaseFile(path: string): DatabaseFile {
       names: bolt.names,
       dataBytes: bolt.dataBytes,
       entries: (bucket) => bolt.entries(bucket),
+      lastRevision: () => bolt.lastRevision(),
       close: () => bolt.close(),
     };
   }
@@ -42,6 +44,7 @@ export function openDatabaseFile(path: string): DatabaseFile {
     names: quorate.names,
     dataBytes: sizeBytes - (hasDigest(sizeBytes) ? digestBytes : 0),
     entries: (bucket) => quorate.entries(bucket),
+    lastRevision: () => quorate.revision,
     close: () => quorate.close(),
   };
 }

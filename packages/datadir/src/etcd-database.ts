@@ -93,8 +93,16 @@ export function parseUint64(bytes: Uint8Array | undefined): number | undefined {
 
 export function writeUint64(bytes: Buffer, at: number, value: number): void {
   assert(Number.isSafeInteger(value) && value >= 0, "a counter is a whole number below 2^53");
-  bytes.writeUInt32BE(Math.floor(value / 2 ** 32), at);
-  bytes.writeUInt32BE(value >>> 0, at + 4);
+  writeUint32(bytes, at, Math.floor(value / 2 ** 32));
+  writeUint32(bytes, at + 4, value | 0);
+}
+
+/** Each record takes eight calls, for which the checks of `Buffer` would cost more than the stores. */
+function writeUint32(bytes: Buffer, at: number, value: number): void {
+  bytes[at] = value >>> 24;
+  bytes[at + 1] = value >>> 16;
+  bytes[at + 2] = value >>> 8;
+  bytes[at + 3] = value;
 }
 
 function readUint64(bytes: Uint8Array, at: number): number {

@@ -3,7 +3,8 @@ export { convertInThread } from "./conversion/conversion-thread.js";
 export { findEtcdFiles } from "./conversion/etcd-files.js";
 // `DataOrigin` records the restore or import that a member's data came from. `Fingerprint` identifies a database's
 // content.
-export { type DataOrigin, type Fingerprint, fingerprintOf, readOrigin } from "./data-origin.js";
+export { type DataOrigin, readOrigin } from "./data-origin.js";
+export { type Fingerprint, fingerprintOf } from "./fingerprint.js";
 export { type DatabaseFile, openDatabaseFile } from "./database-file.js";
 export { type DatabaseStatus, statusOf } from "./database-status.js";
 export { usageOf } from "./database-usage.js";

@@ -39,6 +39,10 @@ export class QuorateDatabase implements EtcdDatabase {
     return { [Symbol.iterator]: () => this.#records(), packed: () => packRecords(this.#reader.deferredRecords()) };
   }
 
+  get revision(): number {
+    return this.#reader.facts.revision;
+  }
+
   /** The offsets of the bucket `key`, for which no record needs to be read. */
   recordLayout(): Iterable<PackedEntries> {
     return packLengths(this.#reader.recordLengths());

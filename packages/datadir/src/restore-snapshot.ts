@@ -1,12 +1,16 @@
 import type { Clock, ClusterId, Logger, LogIndex, MemberId, Revision, Term } from "@quorate/common";
+import type { StoredRecord } from "@quorate/mvcc";
 import { hasForeignLog } from "@quorate/mvcc/internal";
 import { buildOwnDatabase, copyOwnDatabase } from "./build-database.js";
 import { confStateOf } from "./conf-state-json.js";
+import { writeOrigin } from "./data-origin.js";
 import { checkDigest, type DatabaseFile, endsWithDigest, openDatabaseFile } from "./database-file.js";
-import { checkStorageVersion, readMeta } from "./etcd-database.js";
+import { checkStorageVersion, compactionOf, readMeta } from "./etcd-database.js";
+import { FingerprintHash } from "./fingerprint.js";
 import { makeMember } from "./make-member.js";
 import { type MemberPaths, writeLog } from "./member-directory.js";
 import type { MemberRecord } from "./member-json.js";
+import { QuorateDatabase } from "./quorate-database.js";
 import { checkStructure, mismatchedWalAdvice, lacksSqliteWal, lockSource, readablePath } from "./snapshot-source.js";
 
 /** How a snapshot becomes a member. */
@@ -114,12 +118,34 @@ async function writeMember(
   // new cluster start from the same index.
   const applied = { index: members.length as LogIndex, term: firstTerm };
   const paths = { from: snapshot, to: database };
-  const settings = { applied, membership: { members, removed: [] }, bumpRevision, onProgress };
+  const compacted = compactionAfter(source, bumpRevision);
+  let hash = new FingerprintHash(compacted);
+  const onRecord = (stored: StoredRecord): void => hash.addRecord(stored);
+  const settings = { applied, membership: { members, removed: [] }, bumpRevision, onProgress, onRecord };
   const mayCopy = source.kind === "quorate" && file !== undefined;
-  const copied = mayCopy ? copyOwnDatabase(source, { ...paths, file }, settings) : undefined;
-  const restored = copied ?? buildOwnDatabase(source, paths, settings);
+  let restored = mayCopy ? copyOwnDatabase(source, { ...paths, file }, settings) : undefined;
+  if (restored === undefined) {
+    hash = new FingerprintHash(compacted); // A copy that has failed may have added some records.
+    restored = buildOwnDatabase(source, paths, settings);
+  }
+  recordOrigin(database, hash, applied.index);
   const snapshotRecord = { ...applied, confState: confStateOf(members) };
   const hardState = { term: firstTerm, vote: undefined, commit: applied.index };
   await writeLog(log, { member, cluster, snapshotRecord, entries: [], hardState }, ports);
   return { revision: restored.revision, compactedRevision: restored.compactedRevision };
+}
+
+/** The compacted revision of the restored database, which its fingerprint needs before the first record. */
+function compactionAfter(source: DatabaseFile, bumpRevision: number | undefined): number | undefined {
+  const compacted = compactionOf(readMeta(source));
+  if (bumpRevision === undefined) return compacted;
+  // The builder refuses a bump that is too large.
+  return Math.min(Math.max(source.lastRevision(), compacted ?? 1) + bumpRevision, Number.MAX_SAFE_INTEGER);
+}
+
+/** Writes the record for which the first start would otherwise read the whole database. */
+function recordOrigin(path: string, hash: FingerprintHash, restoredIndex: number): void {
+  using database = new QuorateDatabase(path);
+  const snapshot = hash.finish(database);
+  if (snapshot !== undefined) writeOrigin(path, { snapshot, restoredIndex });
 }

@@ -8,12 +8,14 @@ import {
   fingerprintOf,
   hashKvOf,
   openDatabaseFile,
+  readOrigin,
   restoreSnapshot,
   type RestoreOptions,
   statusOf,
   writeEtcdFile,
 } from "../src/index.js";
 import { golden, goldenPath } from "./golden.js";
+import { recordKey } from "../src/etcd-database.js";
 import { ports, removeScratch, scratchDirectory } from "./scratch.js";
 
 afterEach(removeScratch);
@@ -109,6 +111,38 @@ describe("restoreSnapshot", () => {
     expect(meta).not.toEqual(golden.buckets.meta);
     database.close();
     await expect(restoreSnapshot({ ...options, snapshot: goldenPath }, ports)).rejects.toThrow(/^datadir\/not-empty/);
+  });
+
+  /** Restores a file without a digest. @returns the recorded fingerprint, and the one that a start would compute. */
+  async function fingerprintsAfter(source: EtcdDatabase, bumpRevision?: number) {
+    const options = { ...optionsFor(`${scratchDirectory()}/etcd.db`), skipsDigest: true, bumpRevision };
+    writeFileSync(options.snapshot, "");
+    writeEtcdFile(source, options.snapshot);
+    await restoreSnapshot(options, ports);
+    const path = `${options.dataDir}/member/snap/db`;
+    const database = openDatabaseFile(path);
+    const computed = fingerprintOf(database);
+    database.close();
+    return { recorded: readOrigin(path)?.snapshot, computed };
+  }
+
+  it.each([undefined, 1000])("records the fingerprint for the first start, with a bump of %s", async (bump) => {
+    const source = openDatabaseFile(goldenPath);
+    const { recorded, computed } = await fingerprintsAfter(source, bump).finally(() => source.close());
+    expect(recorded).toEqual({ digest: computed?.digest, revision: golden.current_revision + (bump ?? 0) });
+  });
+
+  it("records the fingerprint of what it stores, where that differs from the snapshot's bytes", async () => {
+    const deletions = [Buffer.from("0a01611802", "hex"), Buffer.alloc(0)].map(
+      (record, i) => [recordKey({ main: 2 + i, sub: 0, isDeletion: true }), record] as const,
+    );
+    const entries = (bucket: string) => (bucket === "key" ? deletions : []);
+    const { recorded, computed } = await fingerprintsAfter({ names: ["key"], entries });
+    expect(recorded).toEqual({ digest: computed?.digest, revision: 3 });
+  });
+
+  it("records no origin for an empty snapshot, which the first start marks as recovered", async () => {
+    expect((await fingerprintsAfter({ names: ["key"], entries: () => [] })).recorded).toBeUndefined();
   });
 
   it("takes a snapshot that is our own database, as members used to send it", async () => {

@@ -6,7 +6,7 @@ import type { ClusterId, LeaseId, LogIndex, MemberId, Term } from "@quorate/comm
 import { checkDatabase, type DataFormat, type Mvcc, openMvcc } from "@quorate/mvcc";
 import { changeBuckets } from "@quorate/mvcc/internal";
 import { afterEach, describe, expect, it } from "vitest";
-import { openDatabaseFile, restoreSnapshot, statusOf } from "../src/index.js";
+import { fingerprintOf, openDatabaseFile, readOrigin, restoreSnapshot, statusOf } from "../src/index.js";
 import { memberPaths } from "../src/member-directory.js";
 import { ports, removeScratch, scratchDirectory } from "./scratch.js";
 
@@ -60,10 +60,11 @@ async function restore(snapshot: string, options: { skipsDigest?: boolean; bumpR
   const target = { dataDir, walDir: undefined, member, cluster: 8n as ClusterId, members, onProgress };
   await restoreSnapshot({ ...target, snapshot, skipsDigest: false, bumpRevision: undefined, ...options }, ports);
   const path = memberPaths(dataDir).database;
-  expect(readdirSync(dirname(path))).toEqual(["db"]);
+  expect(readdirSync(dirname(path))).toEqual(["db", "db.origin"]);
   checkDatabase(path);
   const file = openDatabaseFile(path);
   const status = statusOf(file);
+  expect(readOrigin(path)).toEqual({ snapshot: fingerprintOf(file), restoredIndex: 1 });
   file.close();
   return { path, isRebuilt, status };
 }

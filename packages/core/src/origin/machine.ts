@@ -65,8 +65,8 @@ export function staleMarkers({ snapshot, hasEntries }: LogShape): readonly Marke
 }
 
 /**
- * The second step of a start. The fingerprint is taken here and not by the restore, so that it is the same for every
- * tool and release that restores a snapshot.
+ * The second step of a start. It takes the fingerprint unless the restore has recorded it, which etcd's tool and
+ * earlier releases do not.
  * @returns no record for data that has come entirely through the cluster's log.
  */
 export function openDirectory(

@@ -32,6 +32,7 @@ const rows: readonly (readonly [name: string, file: string, measures: string, sh
   ["gray-failures", "gray-failures/main.ts", "downtime while one member or link is faulty", "--scenarios quiet --warm-up 2s --fault 6s", network],
   ["diagnosis", "diagnosis/main.ts", "how often findings and traces name the causes of random faults", "--seeds 3 --fault 3", [...network, "openssl", "cgroups"]],
   ["failover", "recovery/failover.ts", "time without writes after the leader is killed", "--rounds 1 --members 3"],
+  ["restore", "restore/main.ts", "the time from a snapshot to the first read, beside a peer", "--peer BUILD --inputs small,kubernetes --scale 0.005 --turns 1"],
   ["archive", "archive/main.ts", "restore, verification and retention of three days of backups", "--hours 0.05 --extents whole --limit 0 --seconds 3"],
 
   ["connections", "connections/main.ts", "TLS connections under memory and CPU limits", "--most 50 --rounds 1", ["go", "openssl", "cgroups"]],

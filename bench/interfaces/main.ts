@@ -5,10 +5,9 @@
 // Commands that etcd lacks are timed with a tenth of the keys and with all.
 // The peer needs etcdctl and etcdutl in its directory. --rows selects the ids that start with these prefixes, and --list prints the ids.
 // QUORATE_BINARY=PATH measures another build.
-import { execFileSync } from "node:child_process";
-import { existsSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
-import { dirname, join, resolve } from "node:path";
+import { join } from "node:path";
 import { parseArgs } from "node:util";
 import { buildGoProgram } from "@quorate/tests-harness";
 import { machineFacts, ownVersion, versionOf } from "../machine.mjs";
@@ -16,7 +15,7 @@ import { quorateBinary } from "../server.mjs";
 import { inTurns } from "../turns.mjs";
 import { cellsOf, type InterfacesRun, interfacesTables, meetsGoal, type Result } from "./report.ts";
 import { type Row, rows } from "./rows.ts";
-import { Side } from "./side.ts";
+import { peerWithTools, Side } from "./side.ts";
 
 const text = (value: string) => ({ type: "string", default: value }) as const;
 const { values } = parseArgs({
@@ -66,11 +65,7 @@ const about = {
   version: ownVersion,
   peer: versionOf(values.peer),
 };
-if (about.peer === "") refuse(`--peer: "${values.peer} --version" printed no version`);
-const peer = resolve(execFileSync("sh", ["-c", 'command -v -- "$0"', values.peer], { encoding: "utf8" }).trim());
-for (const tool of ["etcdctl", "etcdutl"]) {
-  if (!existsSync(join(dirname(peer), tool))) refuse(`--peer: there is no ${tool} beside ${peer}`);
-}
+const peer = peerWithTools(values.peer, refuse);
 
 const parent = mkdtempSync(join(tmpdir(), "quorate-interfaces-"));
 for (const signal of ["SIGINT", "SIGTERM"]) process.once(signal, () => process.exit(130));

@@ -1,13 +1,14 @@
 // One of the two stores under comparison. Its members, proxies and files are made when a row first needs them.
-import { execFile, spawn } from "node:child_process";
+import { execFile, execFileSync, spawn } from "node:child_process";
 import { generateKeyPairSync } from "node:crypto";
 import { once } from "node:events";
-import { cpSync, mkdirSync, writeFileSync } from "node:fs";
-import { dirname, join } from "node:path";
+import { cpSync, existsSync, mkdirSync, writeFileSync } from "node:fs";
+import { dirname, join, resolve } from "node:path";
 import { text } from "node:stream/consumers";
 import { promisify } from "node:util";
 import { findFreePort, ProgramProcess } from "@quorate/tests-harness";
 import type { Member } from "./member.ts";
+import { versionOf } from "../machine.mjs";
 import { Server } from "../server.mjs";
 
 export type Settings = Readonly<{ keys: number; largeKeys: number; valueBytes: number; seconds: number }>;
@@ -150,6 +151,16 @@ export class Side {
     if (!this.#made.has(name)) this.#made.set(name, make());
     return this.#made.get(name) as Promise<Made>;
   }
+}
+
+/** @returns the path of the program that `--peer` names, after a check that it has etcd's tools beside it. */
+export function peerWithTools(given: string, refuse: (problem: string) => never): string {
+  if (versionOf(given) === "") refuse(`--peer: "${given} --version" printed no version`);
+  const peer = resolve(execFileSync("sh", ["-c", 'command -v -- "$0"', given], { encoding: "utf8" }).trim());
+  for (const tool of ["etcdctl", "etcdutl"]) {
+    if (!existsSync(join(dirname(peer), tool))) refuse(`--peer: there is no ${tool} beside ${peer}`);
+  }
+  return peer;
 }
 
 export async function secondsOf(work: () => unknown): Promise<number> {

@@ -87,7 +87,7 @@ export const areas: Readonly<Record<string, readonly [suites: string, ...paths: 
     "apps/ctl/src/offline/backup/**",
     "apps/ctl/src/offline/{console-log,etcd-version-flag,file-failure,new-member,offline-flags,program}.ts",
   ],
-  console: ["console binary", webConsole, "packages/proto/src/values/**"],
+  console: ["console binary", webConsole, "packages/proto/src/{keys,values}/**"],
   packaging: ["binary installed single-file packs programs", "scripts/release/**", "apps/*/scripts/**"],
   deployment: ["systemd chart programs kubeadm kube-bench kubelet managers", "contrib/{container,helm,systemd}/**"],
   manual: ["guides", `docs/{${guides}}.md`],

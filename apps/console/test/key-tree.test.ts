@@ -1,3 +1,4 @@
+import { createHash } from "node:crypto";
 import { type ByteString, noBytes } from "@quorate/proto/internal/values";
 import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
@@ -32,8 +33,14 @@ function firstFrom(sorted: readonly string[], key: string): number {
   return low;
 }
 
-const treeOf = (read: ReturnType<typeof storeOf>["read"], separator = "/") =>
-  new KeyTree(read, { separator: separator as ByteString, prefix: noBytes, range: allKeys });
+const treeOf = (read: ReturnType<typeof storeOf>["read"], onRoundTrip = () => {}) =>
+  new KeyTree(
+    (reads) => {
+      onRoundTrip();
+      return Promise.all(reads.map(({ range, limit }) => read(range, limit)));
+    },
+    { separator: "/" as ByteString, prefix: noBytes, range: allKeys },
+  );
 
 const shown = (rows: readonly Row[]) =>
   rows.map((row) => `${"  ".repeat(row.level - 1)}${row.kind === "item" ? row.item.key : "…"}`);
@@ -67,6 +74,34 @@ describe("KeyTree", () => {
     await fillAll(tree, 0, 30);
     expect(shown(tree.rows(0, 30))).toEqual(["a/", "b/", "c/"]);
     expect(store.sent).toBeLessThan(1000);
+  });
+
+  // At 50 ms each, twenty round trips take a second.
+  it.each([
+    ["numbered", (at: number) => `team-${String(at).padStart(3, "0")}`],
+    ["random", (at: number) => createHash("md5").update(String(at)).digest("hex")],
+  ])("draws the first of 300 %s folders after one round trip, and a screenful within ten", async (_, nameOf) => {
+    const folders = Array.from({ length: 300 }, (_, at) => `${nameOf(at)}/`).sort();
+    const store = storeOf(folders.flatMap((folder) => Array.from({ length: 500 }, (_, at) => `${folder}${at}`)));
+    let roundTrips = 0;
+    const tree = treeOf(store.read, () => (roundTrips += 1));
+    const drawn: { roundTrips: number; rows: number }[] = [];
+    await tree.fill(0, 40, () => {
+      drawn.push({ roundTrips, rows: tree.rows(0, 40).filter(({ kind }) => kind === "item").length });
+    });
+    expect(drawn[0]).toEqual({ roundTrips: 1, rows: 1 });
+    expect(drawn.find(({ rows }) => rows === 40)?.roundTrips).toBeLessThanOrEqual(10);
+    expect(roundTrips).toBeLessThan(20);
+    expect(shown(tree.rows(0, 400))).toEqual(folders);
+  });
+
+  it("keeps a folder open that was expanded while its page was still arriving", async () => {
+    const names = ["a", "b", "c"].flatMap((folder) => Array.from({ length: 500 }, (_, at) => `${folder}/${at}`));
+    const tree = treeOf(storeOf(names).read);
+    await tree.fill(0, 30, () => {
+      if (tree.indexOf("b/" as ByteString) === undefined) tree.toggle("a/" as ByteString);
+    });
+    expect(shown(tree.rows(0, 30))).toEqual(["a/", "  …", "b/", "c/"]);
   });
 
   it("has a row for each of a million keys, and reads those that are looked at", async () => {

@@ -1,3 +1,4 @@
+import { commonLength } from "@quorate/proto/internal/keys";
 import type { ByteString } from "@quorate/proto/internal/values";
 import { type KeyRange, openEnd, prefixEnd } from "../bytes/key-range.js";
 
@@ -100,10 +101,4 @@ function positionOf(key: ByteString, start: number, alphabet: Alphabet): number 
     position += (digit < 0 ? alphabet.length : digit) * unit;
   }
   return position;
-}
-
-function commonLength(one: string, other: string): number {
-  let length = 0;
-  while (length < one.length && length < other.length && one[length] === other[length]) length += 1;
-  return length;
 }

@@ -1,6 +1,9 @@
+import type { FirstKeys } from "@quorate/proto/internal/keys";
 import { type ByteString, isAscii } from "@quorate/proto/internal/values";
 import { isEmptyRange, type KeyRange, nextKey } from "../bytes/key-range.js";
-import type { ReadKeys } from "./read-listing.js";
+
+/** Reads the first `limit` keys of a range, and the total number of keys in it. */
+type ReadKeys = (range: KeyRange, limit: number) => Promise<FirstKeys>;
 
 /** The progress of a search: the matching `keys`, after `seen` of `total` keys have been scanned. */
 export type SearchProgress = Readonly<{ keys: readonly ByteString[]; seen: number; total: number; isDone: boolean }>;

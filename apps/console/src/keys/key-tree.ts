@@ -1,7 +1,8 @@
+import { type FirstKeys, folderOf, type Item, type ReadRanges } from "@quorate/proto/internal/keys";
 import type { ByteString } from "@quorate/proto/internal/values";
 import { isEmptyRange, type KeyRange } from "../bytes/key-range.js";
 import { type Alphabet, alphabetOf, findByRank } from "./find-by-rank.js";
-import { folderOf, type Item, type ListingPage, type ReadKeys, rangeOfFolder, readListing } from "./read-listing.js";
+import { growingPage, type ListingPage, rangeOfFolder, readListing } from "./read-listing.js";
 
 /**
  * The content of an expanded folder. `pieces` holds its loaded segments and unloaded gaps in key order, and `rows` is
@@ -42,13 +43,13 @@ const keptRowsMax = 40_000;
  * placeholder row.
  */
 export class KeyTree {
-  readonly #read: ReadKeys;
+  readonly #read: ReadRanges;
   readonly #separator: ByteString;
   #root: Listing;
   /** The bytes that occur in a sample of the keys. `findByRank` builds its guesses from them. */
   #alphabet: Alphabet = alphabetOf([]);
 
-  constructor(read: ReadKeys, options: { separator: ByteString; prefix: ByteString; range: KeyRange }) {
+  constructor(read: ReadRanges, options: { separator: ByteString; prefix: ByteString; range: KeyRange }) {
     this.#read = read;
     this.#separator = options.separator;
     this.#root = emptyListing(options.prefix, options.range);
@@ -70,20 +71,35 @@ export class KeyTree {
     return indexIn(this.#root, key);
   }
 
-  /** Loads a page for the first gap among the given rows. @returns false if there is no gap. */
-  async fill(first: number, count: number): Promise<boolean> {
+  /**
+   * Loads a page for the first gap among the given rows.
+   * @param onRows is called whenever a part of the page has arrived.
+   * @returns false if there is no gap.
+   */
+  async fill(first: number, count: number, onRows?: () => void): Promise<boolean> {
     const wanted = gapIn(this.#root, first, first + count, 0);
     if (wanted === undefined) return false;
     const { listing, gap, offset } = wanted;
     const start = await this.#startIn(wanted);
-    const { prefix } = listing;
     const range = { from: start.key, to: gap.range.to };
-    const part = await readListing(this.#read, { prefix, separator: this.#separator, range, wanted: pageRows });
-    if (!listing.pieces.includes(gap)) return true; // The listing was collapsed or reloaded meanwhile.
-    const keys = part.items.filter(({ kind }) => kind === "key").map(({ key }) => key);
+    const request = { prefix: listing.prefix, separator: this.#separator, range, wanted: pageRows };
+    // The page's rows can be expanded while it grows.
+    const open = new Map<number, Listing>();
+    let shown: Segment[] = [gap];
+    let items: readonly Item[] = [];
+    for await (const part of growingPage(this.#read, request)) {
+      const at = listing.pieces.indexOf(shown[0] as Segment);
+      if (at < 0) return true; // The listing was reloaded meanwhile.
+      const segments = [gapOf({ from: gap.range.from, to: start.key }, start.rank), ...segmentsOf(part, range, open)];
+      const replaced = shown.length;
+      shown = segments.filter(({ rows }) => rows > 0);
+      listing.pieces.splice(at, replaced, ...shown);
+      items = part.items;
+      recount(this.#root);
+      onRows?.();
+    }
+    const keys = items.filter(({ kind }) => kind === "key").map(({ key }) => key);
     if (this.#alphabet.length === 256 || offset === 0) this.#alphabet = alphabetOf(keys.slice(0, 100));
-    const segments = [gapOf({ from: gap.range.from, to: start.key }, start.rank), ...segmentsOf(part, range)];
-    listing.pieces.splice(listing.pieces.indexOf(gap), 1, ...segments.filter(({ rows }) => rows > 0));
     this.#evictDistant(first);
     recount(this.#root);
     return true;
@@ -108,7 +124,7 @@ export class KeyTree {
         const part = await readListing(this.#read, { prefix, separator: this.#separator, range, wanted });
         fresh.push(...segmentsOf(part, range));
       } else if (segment.keys === undefined) fresh.push({ ...segment, range });
-      else fresh.push(gapOf(range, (await this.#read(range, 1)).count));
+      else fresh.push(gapOf(range, (await this.#firstKey(range)).count));
     }
     const open = new Map(innerListings(listing).map((inner) => [inner.prefix, inner]));
     for (const segment of fresh) {
@@ -137,12 +153,17 @@ export class KeyTree {
     return openFoldersIn(this.#root);
   }
 
+  async #firstKey(range: KeyRange): Promise<FirstKeys> {
+    const [result] = await this.#read([{ range, limit: 1 }]);
+    return result as FirstKeys;
+  }
+
   /** Chooses the key at which to start loading: the start of the gap, or a key shortly before the requested row. */
   async #startIn({ listing, gap, offset }: GapToLoad): Promise<{ key: ByteString; rank: number }> {
     const { keys, range } = gap;
     if (keys === undefined || offset < pageRows / 2) return { key: range.from, rank: 0 };
     const probe = async (from: ByteString) => {
-      const { keys: found, count } = await this.#read({ from, to: range.to }, 1);
+      const { keys: found, count } = await this.#firstKey({ from, to: range.to });
       return { first: found[0], count };
     };
     const search = {
@@ -153,7 +174,7 @@ export class KeyTree {
       alphabet: this.#alphabet,
     };
     const rankedKey = await findByRank(probe, search);
-    const folder = folderOf(rankedKey.key, listing.prefix, this.#separator);
+    const folder = folderOf(rankedKey.key, { prefix: listing.prefix, separator: this.#separator });
     if (folder === undefined || folder <= range.from) return rankedKey;
     // The key is inside a subfolder, which must be listed from its first key.
     return { key: folder, rank: keys - (await probe(folder)).count };
@@ -194,10 +215,14 @@ function gapOf(range: KeyRange, keys: number | undefined): Gap {
 }
 
 /** Splits a range into the page that was loaded at its start and the gap from `next` on, which has `left` keys. */
-function segmentsOf({ items, next, left }: ListingPage, { from, to }: KeyRange): Segment[] {
+function segmentsOf(
+  { items, next, left }: ListingPage,
+  { from, to }: KeyRange,
+  open = new Map<number, Listing>(),
+): Segment[] {
   const isFlat = items.every(({ kind }) => kind === "key");
   return [
-    { kind: "loaded", range: { from, to: next }, items, open: new Map(), rows: items.length },
+    { kind: "loaded", range: { from, to: next }, items, open, rows: items.length },
     gapOf({ from: next, to }, left === 0 ? 0 : isFlat ? left : undefined),
   ];
 }

@@ -1,4 +1,5 @@
 import type { ReadonlySignal } from "@preact/signals";
+import type { FirstKeys, RangeRead } from "@quorate/proto/internal/keys";
 import { type ByteString, fromBase64, toBase64 } from "@quorate/proto/internal/values";
 import type { KeyRange } from "../bytes/key-range.js";
 import type { RequestOptions, Connection } from "./connection.js";
@@ -17,8 +18,6 @@ export type Entry = Readonly<{
   lease: string | undefined;
 }>;
 
-export type Keys = Readonly<{ keys: readonly ByteString[]; count: number }>;
-
 /** The result of a compare-and-swap. "overtaken" means that another client modified the key first. */
 export type WriteResult =
   Readonly<{ kind: "done"; revision: string }> | Readonly<{ kind: "overtaken"; current: Entry | undefined }>;
@@ -34,9 +33,6 @@ export function entryOf(wire: WireKey): Entry {
   };
 }
 
-/** The default of `--max-txn-ops`. */
-const operationsMax = 128;
-
 /**
  * The key-value API. Listings and counts cover only the keys that the user may read, because a member rejects any wider
  * range.
@@ -44,6 +40,8 @@ const operationsMax = 128;
 export class Store {
   readonly #connection: Connection;
   readonly #permissionSet: ReadonlySignal<PermissionSet>;
+  /** The default of `--max-txn-ops`, until a member rejects that many operations. */
+  #operationsMax = 128;
 
   constructor(connection: Connection, permissionSet: ReadonlySignal<PermissionSet>) {
     this.#connection = connection;
@@ -51,7 +49,7 @@ export class Store {
   }
 
   /** Reads the first `limit` keys of a range without values, and the total number of keys. */
-  async keys(range: KeyRange, limit: number, options: RequestOptions = {}): Promise<Keys> {
+  async keys(range: KeyRange, limit: number, options: RequestOptions = {}): Promise<FirstKeys> {
     const parts = readableParts(this.#permissionSet.peek(), range);
     const counts = parts.length > 1 ? await this.#count(parts, options) : [];
     const keys: ByteString[] = [];
@@ -68,6 +66,21 @@ export class Store {
     return { keys, count: total };
   }
 
+  /** As `keys` for several ranges, in one round trip. */
+  async keysOfRanges(reads: readonly RangeRead[], options: RequestOptions = {}): Promise<readonly FirstKeys[]> {
+    const [only] = reads;
+    if (only !== undefined && reads.length === 1) return [await this.keys(only.range, only.limit, options)];
+    const requests = reads.map(({ range, limit }) =>
+      readableParts(this.#permissionSet.peek(), range).map((part) => ({ ...wireRange(part), limit, keys_only: true })),
+    );
+    const results = await this.#readAll(requests.flat(), options);
+    return reads.map(({ limit }, at) => {
+      const parts = results.splice(0, requests[at]?.length ?? 0);
+      const count = parts.reduce((sum, part) => sum + part.count, 0);
+      return { keys: parts.flatMap(({ keys }) => keys).slice(0, limit), count };
+    });
+  }
+
   /** Counts the keys in each range. */
   async counts(ranges: readonly KeyRange[], options: RequestOptions = {}): Promise<readonly number[]> {
     const parts = ranges.map((range) => readableParts(this.#permissionSet.peek(), range));
@@ -75,23 +88,31 @@ export class Store {
     return parts.map(({ length }) => counts.splice(0, length).reduce((sum, count) => sum + count, 0));
   }
 
-  /** Counts in as few transactions as the member allows. */
   async #count(ranges: readonly KeyRange[], options: RequestOptions): Promise<number[]> {
-    const counts: number[] = [];
-    for (let size = operationsMax; counts.length < ranges.length;) {
-      const success = ranges
-        .slice(counts.length, counts.length + size)
-        .map((range) => ({ request_range: { ...wireRange(range), count_only: true } }));
+    const requests = ranges.map((range) => ({ ...wireRange(range), count_only: true }));
+    return (await this.#readAll(requests, options)).map(({ count }) => count);
+  }
+
+  /** Executes range requests in as few transactions as the member allows. */
+  async #readAll(requests: readonly object[], options: RequestOptions): Promise<FirstKeys[]> {
+    const results: FirstKeys[] = [];
+    while (results.length < requests.length) {
+      const success = requests
+        .slice(results.length, results.length + this.#operationsMax)
+        .map((request) => ({ request_range: request }));
       try {
         const { responses = [] } = await this.#connection.call<TxnResponse>("kv/txn", { success }, options);
-        counts.push(...success.map((_, at) => Number(responses[at]?.response_range?.count ?? 0)));
+        for (const at of success.keys()) {
+          const { kvs = [], count = 0 } = responses[at]?.response_range ?? {};
+          results.push({ keys: kvs.map(({ key }) => fromBase64(key)), count: Number(count) });
+        }
       } catch (error) {
-        if (size === 1 || !(error instanceof RejectionError && error.message.includes("too many operations")))
-          throw error;
-        size /= 2;
+        const isTooMany = error instanceof RejectionError && error.message.includes("too many operations");
+        if (success.length === 1 || !isTooMany) throw error;
+        this.#operationsMax = Math.ceil(success.length / 2);
       }
     }
-    return counts;
+    return results;
   }
 
   /** @param revision the revision to read at. Default: the current one. */

@@ -30,7 +30,7 @@ const rowsPerPageKey = 15;
 export function KeyRows({ range, prefix, separator, refetchOn, chosen, choose }: KeyRowsProps) {
   const { store } = useApp();
   const tree = useMemo(
-    () => new KeyTree((readRange, limit) => store.keys(readRange, limit), { separator, prefix, range }),
+    () => new KeyTree((reads) => store.keysOfRanges(reads), { separator, prefix, range }),
     [store, separator, prefix, range.from, range.to],
   );
   const [, forceRender] = useState(0);
@@ -56,7 +56,8 @@ export function KeyRows({ range, prefix, separator, refetchOn, chosen, choose }:
           await tree.reload();
           counts.clear();
         }
-        while (await tree.fill(loadState.first, loadState.count)) forceRender((one) => one + 1);
+        const draw = (): void => forceRender((one) => one + 1);
+        while (await tree.fill(loadState.first, loadState.count, draw)) draw();
         setError(undefined);
         await counts.read(tree.rows(loadState.first, loadState.count));
         forceRender((one) => one + 1);

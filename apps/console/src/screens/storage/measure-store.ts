@@ -1,5 +1,6 @@
+import type { ReadRanges } from "@quorate/proto/internal/keys";
 import { type ByteString, fromBase64, fromText } from "@quorate/proto/internal/values";
-import { type KeyRange, rangeOfKey, rangeOfPrefix } from "../../bytes/key-range.js";
+import { rangeOfKey, rangeOfPrefix } from "../../bytes/key-range.js";
 import { readListing } from "../../keys/read-listing.js";
 import type { Store } from "../../member/store.js";
 import type { DiskUsage, PrefixUsage } from "../../member/usage.js";
@@ -36,7 +37,7 @@ export function sizesOf({ total = {}, prefixes = [] }: DiskUsage, prefix: ByteSt
 export async function countKeys(store: Store, prefix: ByteString, stop: AbortSignal): Promise<UsageBreakdown> {
   const options = { signal: stop };
   const range = rangeOfPrefix(prefix);
-  const read = (readRange: KeyRange, limit: number) => store.keys(readRange, limit, options);
+  const read: ReadRanges = (reads) => store.keysOfRanges(reads, options);
   // `left` is the number of keys beyond the listed items, if it is known.
   const { items, left } = await readListing(read, { prefix, separator, range, wanted: entriesMax });
   const ranges = items.map(({ kind, key }) => (kind === "folder" ? rangeOfPrefix(key) : rangeOfKey(key)));

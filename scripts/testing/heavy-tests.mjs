@@ -38,6 +38,12 @@ export const heavyTests = {
   ],
   "packages/wal": ["{threaded-wal,log-thread,directory-lock}"],
   "tests/certificates": ["{programs,roles}"],
-  "tests/compat": ["process/{stored-data,start-and-stop}", "api/replay", "http/http-replay", "undo/search"],
+  "tests/compat": [
+    "process/{stored-data,start-and-stop}",
+    "api/replay",
+    "http/http-replay",
+    "undo/search",
+    "keys/search",
+  ],
   "tests/sim": ["{starts,limits,run-plan}"],
 };

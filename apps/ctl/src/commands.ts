@@ -19,6 +19,9 @@ import { helpCommand } from "./commands/help.js";
 import { diff } from "./commands/history/diff.js";
 import { log } from "./commands/history/log.js";
 import { restore } from "./commands/history/restore.js";
+import { dump } from "./commands/keys/dump.js";
+import { load } from "./commands/keys/load.js";
+import { ls } from "./commands/keys/ls.js";
 import { lease } from "./commands/lease/lease.js";
 import { makeMirror } from "./commands/make-mirror.js";
 import { member } from "./commands/member/member.js";
@@ -87,6 +90,9 @@ Examples (add --endpoints=<host>:2379 for a remote member):
       scrub,
       du,
       top,
+      ls,
+      dump,
+      load,
       options,
       helpCommand(() => root),
     ],

@@ -35,6 +35,13 @@ export interface OutputFile {
   close(): void;
 }
 
+/** An input of any size that can be read more than once. */
+export interface InputFile {
+  /** Reads from the start. A chunk is valid until the next one. @throws Error as node:fs does, or if the file has changed. */
+  chunks(): Iterable<Uint8Array>;
+  close(): void;
+}
+
 /** How a child process ended. */
 export type ChildEnd =
   | { readonly kind: "exited"; readonly code: number }
@@ -79,8 +86,12 @@ export interface ProcessIo {
   availableMemoryBytes?(): number;
   /** Adapts the runtime to the next phase of a command that reads a backup archive. */
   tuneForArchive?(phase: "listing" | "replaying"): void;
+  /** Adapts the runtime to a command that streams any number of keys. Call it before connecting. */
+  tuneForStreaming?(): void;
   /** @throws Error as node:fs does. */
   readFile(path: string): Uint8Array;
+  /** Opens a file, a pipe or, without a path, standard input. @throws Error as node:fs does. */
+  openInput(path: string | undefined): Promise<InputFile>;
   /** Creates a file that only its owner can read, replacing any existing one. @throws Error as node:fs does. */
   createFile(path: string): OutputFile;
   /** The file may replace another one. The new name is on disk when this returns. @throws Error as node:fs does. */

@@ -92,6 +92,10 @@ export async function runFake(argv: readonly string[], settings: FakeSettings = 
     now: () => new Date(0),
     availableMemoryBytes: settings.spareBytes ?? (() => Number.POSITIVE_INFINITY),
     readFile: settings.readFile ?? ((path) => settings.files?.[path] ?? missingFile(path)),
+    async openInput(path) {
+      const bytes = path === undefined ? await io.stdin.all() : io.readFile(path);
+      return { chunks: () => [bytes], close() {} };
+    },
     createFile: (path) => fakeFile(path, written),
     renameFile(from, to) {
       if (to === "") missingFile(to);

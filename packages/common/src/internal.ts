@@ -63,7 +63,7 @@ export { RejectionLog } from "./rejection-log.js";
 export { reloading } from "./reloading.js";
 export { readRereadable } from "./rereadable.js";
 export { RpcConventions } from "./rpc-conventions.js";
-export { readCredentialText } from "./saved-text.js";
+export { encodingOf, readCredentialText } from "./saved-text.js";
 export { cgroupsOf, type ReadText, readText } from "./system/cgroup.js";
 export { containerMemory } from "./system/container-memory.js";
 export { exitDespiteLookups, tryExitAtOnce } from "./system/exit.js";

@@ -31,7 +31,7 @@ export function readCredentialText(bytes: Uint8Array): SavedText {
 }
 
 /** Detects the encoding by the byte-order mark, or by the zero byte that UTF-16 adds to each ASCII character. */
-function encodingOf([first, second, third, fourth]: Uint8Array): "utf-8" | "utf-16le" | "utf-16be" {
+export function encodingOf([first, second, third, fourth]: Uint8Array): "utf-8" | "utf-16le" | "utf-16be" {
   if (first === 0xff && second === 0xfe) return "utf-16le";
   if (first === 0xfe && second === 0xff) return "utf-16be";
   if (first !== 0 && second === 0 && third !== 0 && fourth === 0) return "utf-16le";

@@ -4,7 +4,7 @@ import { CommandFailure } from "../command-failure.js";
 import { ExitCode } from "../exit-codes.js";
 import type { GlobalValues } from "../cli/global-flags.js";
 import type { ProcessIo } from "../process-io.js";
-import type { TransportOptions } from "./transport-options.js";
+import { requestBytesMax, type TransportOptions } from "./transport-options.js";
 import { requireUtf8Fields } from "./auth-text.js";
 import { findEndpoints } from "./endpoints.js";
 import { responseGuard } from "./response-guard.js";
@@ -12,7 +12,6 @@ import { Session } from "./session.js";
 import { responseBytesMax } from "../cli/shared-container.js";
 import { readTlsSettings } from "./tls-settings.js";
 
-const requestBytesMaxDefault = 2 * 1024 * 1024;
 const responseBytesMaxDefault = 2 ** 31 - 1;
 /** The shortest timeout for requests that have none in etcdctl. Members time out a request themselves after 7 s. */
 const fallbackTimeoutMsMin = 10_000;
@@ -44,7 +43,7 @@ export async function openSession(
       everyMs: Math.max(pingEveryMsMin, globals["keepalive-time"]),
       timeoutMs: Math.max(1, globals["keepalive-timeout"]),
     },
-    requestBytesMax: bytesMax(globals["max-request-bytes"], requestBytesMaxDefault),
+    requestBytesMax: requestBytesMax(globals),
     responseBytesMax: bytesMax(globals["max-recv-bytes"], Math.min(responseBytesMaxDefault, responseBytesMax(io))),
     isLimitedByMemory: guard !== undefined && globals["max-recv-bytes"] <= 0n,
     guard,

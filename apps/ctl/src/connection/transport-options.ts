@@ -30,3 +30,8 @@ export type TransportOptions = {
   readonly isLimitedByMemory?: boolean;
   readonly guard?: ResponseGuard | undefined;
 };
+
+/** The size of the largest request that is sent: --max-request-bytes, or by default 2 MiB. */
+export function requestBytesMax({ "max-request-bytes": flag }: Readonly<{ "max-request-bytes": bigint }>): number {
+  return flag <= 0n ? 2 * 1024 * 1024 : Number(flag);
+}

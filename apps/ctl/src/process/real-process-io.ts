@@ -12,6 +12,7 @@ import { startJob } from "./job/job.js";
 import { handOverToOfflineTool } from "./offline-entry.js";
 import { createFile, renameFile } from "./output-file.js";
 import { readSmallFile } from "./input-file.js";
+import { openInput } from "./large-input.js";
 import { exchangeBytes } from "./exchange-bytes.js";
 import { fetchCertificates } from "./fetch-certificates.js";
 import { httpGetFromMember } from "./fetch-page.js";
@@ -56,6 +57,7 @@ export function realProcessIo(programName: string): ProcessIo {
     clock: systemClock,
     now: () => new Date(),
     readFile: (path) => readRereadable(path, readSmallFile),
+    openInput,
     createFile,
     renameFile,
     mayReplace: (path) => statSync(path, { throwIfNoEntry: false })?.isFile() ?? true,

@@ -5,6 +5,7 @@ import { runCommandLine, unexpectedErrorText } from "../cli/run.js";
 import type { ProcessIo } from "../process-io.js";
 import { commandLine, ignoresSighup, realProcessIo } from "./real-process-io.js";
 import { availableMemoryBesideMember } from "./available-memory.js";
+import { tuneForStreaming } from "./streaming-runtime.js";
 
 /**
  * Runs a program with the arguments of this process, and then exits the process.
@@ -18,7 +19,12 @@ export function runProcess(
   offlinePorts: Pick<ProcessIo, "tuneForArchive" | "loadBackupReader"> = {},
 ): void {
   const { programName, argv } = commandLine(defaultName);
-  const io = { ...realProcessIo(programName), availableMemoryBytes: availableMemoryBesideMember, ...offlinePorts };
+  const io = {
+    ...realProcessIo(programName),
+    availableMemoryBytes: availableMemoryBesideMember,
+    tuneForStreaming,
+    ...offlinePorts,
+  };
   // An error outside the command, for example in a socket callback, gets the same one-line message as any other.
   const exitWithError = (error: unknown): void => {
     try {

@@ -62,7 +62,7 @@ export async function* singleBytes(): AsyncGenerator<Buffer, void> {
 }
 
 /** Treats a directory on standard input as empty, as Node and Go do. Bun would throw. */
-async function* readChunks(): AsyncGenerator<Buffer, void> {
+export async function* readChunks(): AsyncGenerator<Buffer, void> {
   try {
     for await (const chunk of process.stdin) yield chunk as Buffer;
   } catch (error) {

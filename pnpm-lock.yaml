@@ -97,6 +97,9 @@ importers:
       '@quorate/datadir':
         specifier: workspace:*
         version: link:../../packages/datadir
+      '@quorate/deployment':
+        specifier: workspace:*
+        version: link:../../packages/deployment
       '@quorate/mvcc':
         specifier: workspace:*
         version: link:../../packages/mvcc
@@ -133,9 +136,6 @@ importers:
       '@opentelemetry/api':
         specifier: 1.10.0
         version: 1.10.0
-      '@peculiar/x509':
-        specifier: 3.1.1
-        version: 3.1.1(@peculiar/asn1-schema@3.3.1(asn1js@4.1.0))(asn1js@4.1.0)
       '@quorate/api':
         specifier: workspace:*
         version: link:../../packages/api
@@ -157,6 +157,9 @@ importers:
       '@quorate/datadir':
         specifier: workspace:*
         version: link:../../packages/datadir
+      '@quorate/deployment':
+        specifier: workspace:*
+        version: link:../../packages/deployment
       '@quorate/features':
         specifier: workspace:*
         version: link:../../packages/features
@@ -196,13 +199,13 @@ importers:
       koffi:
         specifier: 3.5.1
         version: 3.5.1
-      reflect-metadata:
-        specifier: 0.2.2
-        version: 0.2.2
     devDependencies:
       '@opentelemetry/sdk-trace':
         specifier: 3.2.0
         version: 3.2.0(@opentelemetry/api@1.10.0)
+      '@peculiar/x509':
+        specifier: 3.1.1
+        version: 3.1.1(@peculiar/asn1-schema@3.3.1(asn1js@4.1.0))(asn1js@4.1.0)
       '@quorate/testkit':
         specifier: workspace:*
         version: link:../../packages/testkit
@@ -218,6 +221,9 @@ importers:
       '@types/js-yaml':
         specifier: 4.0.9
         version: 4.0.9
+      reflect-metadata:
+        specifier: 0.2.2
+        version: 0.2.2
 
   bench:
     devDependencies:
@@ -472,6 +478,15 @@ importers:
       '@quorate/testkit':
         specifier: workspace:*
         version: link:../testkit
+
+  packages/deployment:
+    dependencies:
+      '@peculiar/x509':
+        specifier: 3.1.1
+        version: 3.1.1(@peculiar/asn1-schema@3.3.1(asn1js@4.1.0))(asn1js@4.1.0)
+      reflect-metadata:
+        specifier: 0.2.2
+        version: 0.2.2
 
   packages/features:
     dependencies:

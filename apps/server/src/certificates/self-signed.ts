@@ -29,7 +29,7 @@ export async function ensureSelfSignedCertificate(
   const serial = Buffer.from(random.bytes(serialBytes)).fill(1, 0, 1); // positive, and never a leading zero
   const spec = { commonName: "", organization: "etcd", hosts, notBeforeMs, notAfterMs, isAuthority: false, serial };
   // Loaded only here: most members never make one.
-  const { makeCertificate } = await import("./make-certificate.js");
+  const { makeCertificate } = await import("@quorate/deployment/certificates");
   const { cert, key } = await makeCertificate(spec);
   mkdirSync(directory, { recursive: true, mode: 0o700 });
   inheritOwner(dirname(directory));

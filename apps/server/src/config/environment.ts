@@ -1,3 +1,4 @@
+import { variableOf } from "@quorate/deployment";
 import type { LogLine } from "./log-line.js";
 import type { GivenSettings } from "./parse-flags.js";
 import { nearestName } from "./nearest-name.js";
@@ -23,10 +24,7 @@ export type ParsedEnvironment = Readonly<{
 const prefix = "ETCD_";
 const versionVariable = "ETCD_VERSION";
 
-/** The variable of a setting: `ETCD_DATA_DIR` for `data-dir`. */
-export function variableOf(name: AcceptedName): string {
-  return `${prefix}${name.toUpperCase().replaceAll("-", "_")}`;
-}
+export { variableOf };
 
 /**
  * Reads the settings that are not given as flags from the environment. Unknown `ETCD_` variables cause only a warning.

@@ -7,7 +7,7 @@ import { MemberCondition } from "@quorate/proto/internal";
 import { SimulatedClock } from "@quorate/testkit";
 import { describe, expect, it } from "vitest";
 import { expiriesIn } from "../../src/certificates/expiry.js";
-import { makeCertificate } from "../../src/certificates/make-certificate.js";
+import { makeCertificate } from "@quorate/deployment/certificates";
 import { RecentClients, recentClientsMax } from "../../src/certificates/recent-clients.js";
 import { type ClientObserver, observeClients } from "../../src/serving/listen/observe-clients.js";
 

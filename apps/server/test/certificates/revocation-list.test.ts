@@ -1,5 +1,5 @@
 import { describe, expect, it } from "vitest";
-import { type CertificateSpec, makeCertificate } from "../../src/certificates/make-certificate.js";
+import { type CertificateSpec, makeCertificate } from "@quorate/deployment/certificates";
 import { readRevokedSerials, serialOf } from "../../src/certificates/revocation-list.js";
 import { makeRevocationList } from "../support/revocation-lists.js";
 

@@ -1,6 +1,6 @@
 import { createServer, type TlsOptions } from "node:tls";
 import { describe, expect, it, onTestFinished } from "vitest";
-import { makeCertificate } from "../../src/certificates/make-certificate.js";
+import { makeCertificate } from "@quorate/deployment/certificates";
 import { discoverMembers, verifyMembers } from "../../src/proxy/discover.js";
 
 const record = (name: string) => ({ name: `${name}.`, port: 2379, priority: 1, weight: 2 });

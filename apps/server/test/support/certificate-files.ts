@@ -1,4 +1,4 @@
-import { makeCertificate } from "../../src/certificates/make-certificate.js";
+import { makeCertificate } from "@quorate/deployment/certificates";
 
 const made = await makeCertificate({
   commonName: "test",

@@ -1,7 +1,9 @@
 import "reflect-metadata";
 import { createPrivateKey } from "node:crypto";
 import { X509CrlGenerator } from "@peculiar/x509";
-import type { Issuer } from "../../src/certificates/make-certificate.js";
+import type { CertificateSpec, CertificateWithKey } from "@quorate/deployment/certificates";
+
+type Issuer = Readonly<{ keyPair: CertificateWithKey; spec: CertificateSpec }>;
 
 /** A revocation list as PEM, which was to be renewed long ago. @param serials of the revoked certificates, in hexadecimal digits. */
 export async function makeRevocationList({ keyPair, spec }: Issuer, serials: readonly string[]): Promise<string> {

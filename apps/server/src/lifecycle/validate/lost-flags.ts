@@ -1,7 +1,7 @@
 import { acceptedNames } from "../../config/former-settings.js";
 import type { WrittenFlag } from "../../config/parse-flags.js";
 import { ignoredFlags } from "../../config/settings.js";
-import type { Findings } from "./findings.js";
+import type { Findings } from "@quorate/deployment";
 
 const flagInValue = new RegExp(`(?<=^-|[\\s"']-|--)(${acceptedNames.join("|")})(?=[=\\s"']|$)`, "g");
 /** A path may end in two dashes and a word, so there only a flag with a value counts. */

@@ -3,7 +3,7 @@ import { isDeepStrictEqual } from "node:util";
 import { readSavedText } from "@quorate/common";
 import { knownKeys } from "../../config/config-file.js";
 import { firstDocument, readYaml } from "../../config/read-yaml.js";
-import { type Findings, lineNumbers } from "./findings.js";
+import { type Findings, lineNumbers } from "@quorate/deployment";
 
 /** A node of the document, in the order of the text. The parser may wrap a node in another with the same value. */
 type Node = { start: number; end: number; value: unknown; children: Node[] };

@@ -11,8 +11,8 @@ import { displayName } from "../../config/translate-former.js";
 import { usageText } from "../../config/usage.js";
 import type { ProcessContext } from "../process/daemon.js";
 import { checkHost, type HostServices } from "./check-host.js";
-import { type Assignment, parseEnvironmentFile } from "./environment-file.js";
-import type { Findings } from "./findings.js";
+import { parseEnvironmentFile } from "./environment-file.js";
+import type { Assignment, Findings } from "@quorate/deployment";
 import { findLostFlags } from "./lost-flags.js";
 import { findLostKeys } from "./lost-keys.js";
 import { settingsTable } from "./settings-table.js";
@@ -182,11 +182,13 @@ function reportExit({ lines, stderr, advice, exitCode }: ConfigExit, findings: F
 const failureMessages = ["discovery failed", "failed to verify flags", "another setting is wrong, too"];
 /** These only repeat the error of another line. */
 const repetitions = ["bootstrap failed", "advertise client URLs are not set", "failed to create token provider"];
+/** A start logs this as etcd does, but one port for both protocols is no disadvantage here. */
+const etcdOnlyWarning = "Running http and grpc server on single port.";
 
 function report(lines: readonly LogLine[], findings: Findings): void {
   for (const { level, message, fields = {} } of lines) {
     const isInformation = level === "info" && !("did-you-mean" in fields);
-    if (isInformation || repetitions.includes(message)) continue;
+    if (isInformation || repetitions.includes(message) || message.startsWith(etcdOnlyWarning)) continue;
     const { error, advice, ...details } = fields;
     const isFailure = failureMessages.includes(message);
     const cause = isFailure ? error : error === undefined ? message : `${message}: ${error}`;

@@ -14,7 +14,7 @@ import {
 } from "@quorate/transport";
 import { afterEach, describe, expect, it } from "vitest";
 import { makeRevocationList } from "../../support/revocation-lists.js";
-import { type CertificateSpec, makeCertificate } from "../../../src/certificates/make-certificate.js";
+import { type CertificateSpec, makeCertificate } from "@quorate/deployment/certificates";
 import { ensureSelfSignedCertificate, selfSignedFiles } from "../../../src/certificates/self-signed.js";
 import type { ListenerPlan, PeerTlsSettings } from "../../../src/config/config.js";
 import { defaultSuites } from "../../../src/config/tls-settings.js";
@@ -47,7 +47,10 @@ const plan: ListenerPlan = {
 };
 
 function issue(commonName: string, hosts: readonly string[]) {
-  return makeCertificate({ ...authority, commonName, hosts, isAuthority: false, serial: new Uint8Array([9]) }, ca);
+  return makeCertificate(
+    { ...authority, commonName, hosts, isAuthority: false, serial: new Uint8Array([9]) },
+    ca.keyPair,
+  );
 }
 
 /** Files of a member whose certificate has these names. */

@@ -1,7 +1,7 @@
 import { randomBytes } from "node:crypto";
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { type CertificateSpec, makeCertificate } from "../../../../src/certificates/make-certificate.js";
+import { type CertificateSpec, makeCertificate } from "@quorate/deployment/certificates";
 
 /** Writes `cert.pem` and `key.pem`: a self-signed certificate for a year, of which `daysLeft` remain. */
 export async function issue(directory: string, daysLeft: number, wish: Partial<CertificateSpec> = {}) {

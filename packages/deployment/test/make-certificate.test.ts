@@ -1,6 +1,6 @@
 import { X509Certificate } from "node:crypto";
 import { describe, expect, it } from "vitest";
-import { type CertificateSpec, makeCertificate } from "../../src/certificates/make-certificate.js";
+import { type CertificateSpec, makeCertificate } from "../src/make-certificate.js";
 
 const wish: CertificateSpec = {
   commonName: "member",
@@ -31,9 +31,9 @@ describe("makeCertificate", () => {
 
   it("makes one that another signs", async () => {
     const authority = { ...wish, commonName: "authority", hosts: [], isAuthority: true };
-    const issuer = { keyPair: await makeCertificate(authority), spec: authority };
+    const issuer = await makeCertificate(authority);
     const made = await makeCertificate(wish, issuer);
-    const [ca, certificate] = [new X509Certificate(issuer.keyPair.cert), new X509Certificate(made.cert)];
+    const [ca, certificate] = [new X509Certificate(issuer.cert), new X509Certificate(made.cert)];
     expect([ca.ca, certificate.checkIssued(ca), certificate.verify(ca.publicKey)]).toEqual([true, true, true]);
     expect(certificate.issuer).toBe("O=etcd\nCN=authority");
     expect(certificate.verify(certificate.publicKey)).toBe(false);

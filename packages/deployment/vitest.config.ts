@@ -1,0 +1,3 @@
+import { sharedConfig } from "../../scripts/testing/shared-config.mjs";
+
+export default sharedConfig();

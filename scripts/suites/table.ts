@@ -81,7 +81,10 @@ export const areas: Readonly<Record<string, readonly [suites: string, ...paths: 
     "apps/ctl/src/commands/{archive-flags.ts,key-range.ts,options.ts,concurrency/interrupts.ts,history/**}",
     "apps/ctl/src/offline/history/**",
   ],
-  "`quorateutl`": ["offline-tools exchange binary guides", "apps/ctl/src/offline/{*,backup/snapshot-file.ts}"],
+  "`quorateutl`": [
+    "offline-tools exchange binary guides",
+    "apps/ctl/src/offline/{*,deploy/*,service/*,backup/snapshot-file.ts}",
+  ],
   "`quorateutl backup`": [
     "offline-tools backup-restore backup-chaos binary guides",
     "apps/ctl/src/offline/backup/**",
@@ -191,8 +194,8 @@ const rows: readonly (readonly [Suite["tier"], name: string, seconds: number, co
   ["slow", "single-file", 360, node("single-file.mjs"), ["@client", "@transport", "apps/ctl/src/process/**"], { needs: ["etcd", "python", "shells", "pwsh", "utilities"] }],
   ["default", "recorded", 300, vitest("tests-compat", "test/replay/api.test.ts test/replay/http.test.ts test/replay/expectations.test.ts"), []],
   ["part", "command-line", 420, `CTL_CASES='ctl/(?!etcd-|utl-)' ${vitest("tests-compat", "test/replay/ctl.test.ts test/ctl/")} && ${vitest("tests-certificates", "command-line")}`, [], { skips: packageSkips }],
-  ["part", "offline-tools", 150, `CTL_CASES='ctl/utl-' ${vitest("tests-compat", "test/replay/ctl.test.ts etcd-tools stored-data restored-members")}`,
-    [], { skips: { etcd: /etcd/ } }],
+  ["part", "offline-tools", 240, `CTL_CASES='ctl/utl-' ${vitest("tests-compat", "test/replay/ctl.test.ts etcd-tools stored-data restored-members deployment")}`,
+    [], { skips: { ...packageSkips, etcd: /etcd/ } }],
   ["part", "backup-restore", 30, vitest("tests-chaos", "backup-restore"), [], { skips: { etcd: /etcd/ } }],
   ["part", "proxy-processes", 120, `${vitest("tests-compat", "proxies watch-message-size")} && ${vitest("tests-certificates", "programs")} && ${vitest("tests-chaos", "certificate-expiry")}`, [], { skips: packageSkips }],
   ["part", "peer-paths", 40, vitest("server", "lifecycle/start/peer-paths"), ["apps/ctl/src/{commands/migration/**,process/exchange-bytes.ts}"], { skips: packageSkips }],

@@ -1,5 +1,6 @@
 // Exports for the other packages of this repository. They can change in any release.
 export { BoltFileDatabase } from "./bolt-file-database.js";
+export { bootstrapMember, clearUnusedMember } from "./bootstrap-member.js";
 export { membershipOf } from "./build-database.js";
 export { confStateFromJson, confStateOf, confStateToJson } from "./conf-state-json.js";
 export { checkConversion } from "./conversion/convert-in-place.js";

@@ -11,6 +11,9 @@ export const statusSpec = {
   long: `Reads a whole snapshot, of etcd or Quorate, verifies it, and prints its hash, last revision, number of keys, size and storage version.`,
 } as const;
 
+export const restoreServiceHelp = `With an --environment-file that sets ETCD_JOIN, restore only one member. It becomes a cluster of one with a new ID, and the others rejoin it when they
+start without data. Run by root, the command gives the files to the owner of the data directory, or else of the member's key or environment file.`;
+
 /** The definition of `snapshot restore`, shared by `quoratectl` and `quorateutl`. */
 export const restoreSpec = {
   name: "restore",
@@ -18,7 +21,9 @@ export const restoreSpec = {
   short: "Restores an etcd member snapshot to a data directory",
   long: `Creates the data directory for a member of a new cluster from a snapshot of etcd or Quorate. Keys, revisions, leases, users and alarms are kept.
 
-Restore each member of the new cluster from the same snapshot, with its own --name and the same --initial-cluster. Members restored from different
+${restoreServiceHelp}
+
+Otherwise restore each member of the new cluster from the same snapshot, with its own --name and the same --initial-cluster. Members restored from different
 snapshots refuse to form a cluster.
 
 The directory must be empty or absent; lost+found may be in it. Nothing is overwritten. After an interruption, run the same command again.`,
@@ -28,6 +33,10 @@ The directory must be empty or absent; lost+found may be in it. Nothing is overw
       help: "increase the revision by this amount, so that clients never see a revision twice",
     },
     "data-dir": { kind: "string", help: "data directory to create (default <name>.etcd)" },
+    "environment-file": {
+      kind: "strings",
+      help: "take the defaults of the other flags from the member's environment file, as systemd reads it",
+    },
     "initial-advertise-peer-urls": {
       kind: "string",
       default: "http://localhost:2380",

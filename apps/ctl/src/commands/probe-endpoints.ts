@@ -57,6 +57,10 @@ function describeUnreachable({ endpoint, reason }: { endpoint: string; reason: s
   return Finding.create({ severity, kind: "endpoint-unreachable", sentence, advice });
 }
 
+/** Members that wait to join do not serve clients, so a total loss looks like any other silence. */
+const totalLossAdvice =
+  "If all members have lost their data, they wait for a cluster to join: restore one from a backup, as docs/backup.md describes, and the others rejoin it.";
+
 /** Derives findings from the probes alone, most severe first. */
 export function findingsOf(probes: readonly Probe[]): Finding[] {
   const severity = probes.some(({ state }) => state === "has-leader") ? Severity.WARNING : Severity.CRITICAL;
@@ -64,6 +68,8 @@ export function findingsOf(probes: readonly Probe[]): Finding[] {
   const unreachable = probes.flatMap((probe) =>
     probe.state === "unreachable" ? [describeUnreachable(probe, severity)] : [],
   );
+  const last = unreachable.at(-1);
+  if (last !== undefined && unreachable.length === probes.length) last.advice += ` ${totalLossAdvice}`;
   return leaderless.length === 0 ? unreachable : [describeLeaderless(leaderless, severity), ...unreachable];
 }
 

@@ -3,17 +3,20 @@ import { helpCommand } from "../commands/help.js";
 import type { Command } from "../cli/command.js";
 import { backup } from "./backup/backup.js";
 import { defrag } from "./defrag.js";
+import { certificate } from "./deploy/certificate.js";
+import { deploy } from "./deploy/deploy.js";
 import { du } from "./du.js";
 import { hashKv } from "./hash-kv.js";
 import { importCommand } from "./import.js";
 import { log } from "./log.js";
 import { migrate } from "./migrate.js";
 import { offlineFlags } from "./offline-flags.js";
+import { bootstrap } from "./service/bootstrap.js";
 import { snapshot } from "./snapshot.js";
 import { verify } from "./verify.js";
 import { version } from "./version.js";
 
-/** Builds the command tree of `quorateutl`, which works on data directories and snapshots and contacts no member. */
+/** Builds the command tree of `quorateutl`, which works on data directories and snapshots. */
 export function offlineProgram(programName: string): Command {
   const short = "An offline administration tool for data directories and snapshots of Quorate and etcd.";
   const root: Command = {
@@ -34,6 +37,9 @@ export function offlineProgram(programName: string): Command {
       importCommand,
       backup,
       du,
+      deploy,
+      certificate,
+      bootstrap,
       helpCommand(() => root),
     ].map((command) => ({ ...command, group: "Utility commands" as const })),
   };

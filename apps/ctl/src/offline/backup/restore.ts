@@ -6,12 +6,14 @@ import { describeMark, restoredFromKey, restoredRevisionKey, timelineNameOf } fr
 import { checkTarget, restoreBuiltDatabase } from "@quorate/datadir/internal";
 import { changeBuckets } from "@quorate/mvcc/internal";
 import { badArguments } from "../../commands/message-forms.js";
-import { restoreSpec } from "../../commands/offline-commands.js";
+import { restoreServiceHelp, restoreSpec } from "../../commands/offline-commands.js";
 import { type CommandContext, defineCommand } from "../../cli/command.js";
 import type { Forms } from "../../output/forms.js";
 import { clockOf, consoleLog } from "../console-log.js";
 import { parseEtcdVersion } from "../etcd-version-flag.js";
 import { deriveIdentity, memberRecordOf, targetDirectoriesOf } from "../new-member.js";
+import { type ServiceSettings, withDefaults } from "../service/environment-file.js";
+import { restoreService, serviceSettingsOf } from "../service/restore-service.js";
 import { archiveFlags, loadReplicaOpener, markJson, type OpenArchive, withArchive } from "./open-archive.js";
 import { StepProgress } from "./replay-progress.js";
 import { refuseRepeatedRevisions } from "./repeated-revisions.js";
@@ -33,11 +35,14 @@ type Context = CommandContext<typeof flags>;
 
 export const restore = defineCommand({
   name: "restore",
-  usage: "<url>",
+  usage: "[<url>]",
   short: "Restores the latest point of an archive, a revision or a time",
   long: `Creates the data directory for a member of a new cluster, or a snapshot file, from s3://bucket/prefix or file:///path.
 
-Restore each member with its own --name, the same --initial-cluster, and the point that the first restore prints. Members restored to different
+--environment-file also gives the archive's URL, key and credentials.
+${restoreServiceHelp}
+
+Otherwise restore each member with its own --name, the same --initial-cluster, and the point that the first restore prints. Members restored to different
 states refuse to form a cluster.
 
 A data directory starts at a revision above all that the archive has reached, so that running clients notice the restore. The command fails, and
@@ -47,8 +52,10 @@ than 0, that would repeat revisions of the archive.
 The directory must be empty or absent. Nothing is overwritten. After an interruption, run the same command again.`,
   flags,
   async run(context) {
-    const target = restoreTargetOf(context);
-    const memberFlag = Object.keys({ ...restoreSpec.flags, ...revisionFlags }).find((name) => context.isGiven(name));
+    restoreTargetOf(context);
+    const memberFlag = Object.keys({ ...restoreSpec.flags, ...revisionFlags }).find(
+      (name) => name !== "environment-file" && context.isGiven(name),
+    );
     if (context.isGiven("output") && context.flags.output === "") throw badArguments("--output needs a file name");
     if (context.isGiven("output") && memberFlag !== undefined) {
       throw badArguments(
@@ -56,13 +63,34 @@ The directory must be empty or absent. Nothing is overwritten. After an interrup
       );
     }
     etcdMinorOf(context);
-    return withArchive(context, async (opened) => {
-      const rule = revisionRuleOf(context, opened.catalog);
-      const plan = await planRestore(opened.archive, opened.catalog, target, opened.timelineId);
-      return restorePlan(context, opened, plan, rule);
-    });
+    const settings = serviceSettingsOf(context);
+    if (settings === undefined) return restoreArchive(context);
+    const archive = withServiceArchive(context, settings);
+    if (context.isGiven("output")) return restoreArchive(archive);
+    return restoreService(context, settings, (defaults) => restoreArchive(withDefaults(archive, defaults)));
   },
 });
+
+function withServiceArchive(context: Context, settings: ServiceSettings): Context {
+  const url = settings["backup-url"];
+  if (context.args.length === 0 && url === undefined)
+    throw badArguments("the environment file has no ETCD_BACKUP_URL: give the archive's URL as an argument");
+  const defaults = {
+    "key-file": settings["backup-key-file"],
+    "s3-endpoint": settings["backup-s3-endpoint"],
+    "s3-region": settings["backup-s3-region"],
+    "s3-addressing": settings["backup-s3-addressing"],
+  };
+  return withDefaults(context, defaults, context.args.length === 0 ? [url as string] : context.args);
+}
+
+function restoreArchive(context: Context): Promise<Forms> {
+  return withArchive(context, async (opened) => {
+    const rule = revisionRuleOf(context, opened.catalog);
+    const plan = await planRestore(opened.archive, opened.catalog, restoreTargetOf(context), opened.timelineId);
+    return restorePlan(context, opened, plan, rule);
+  });
+}
 
 function etcdMinorOf(context: Context): number | undefined {
   if (!context.isGiven("etcd-version")) return undefined;

@@ -24,7 +24,8 @@ const hasWitnessAdvice = "This member stays a learner until the witness, or one 
 
 const adviceForTransientErrors: Partial<Record<ErrorCode, string>> = {
   "client/unreachable":
-    "Check that --join lists client URLs of running members, with https:// if they use TLS, and that --join-cacert, --join-cert and --join-key fit their TLS settings.",
+    "Check that --join lists client URLs of running members, with https:// if they use TLS, and that --join-cacert, --join-cert and --join-key fit their TLS settings. " +
+    'If all members have lost their data, stop one and restore it with "quorateutl backup restore --environment-file FILE" or "snapshot restore"; the others then rejoin. Before the first start of a new cluster, run "quorateutl bootstrap" on each host.',
   "etcd/unimplemented": "--join takes client URLs, not peer URLs.",
   "etcd/learner": "That member is a learner. --join needs the URL of a voting member.",
   "etcd/too-many-learners":

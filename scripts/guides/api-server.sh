@@ -1,7 +1,7 @@
 # A real API server with the flags that docs/security.md gives it. It compacts every ten seconds.
 needs kubectl kube-apiserver
 openssl genrsa -out accounts.key 2048
-issue api-server /CN=api-server IP:127.0.0.1
+quorateutl certificate api-server --hosts=127.0.0.1
 echo administrator,administrator,1,system:masters >tokens.csv
 kube-apiserver $(listing security properties) \
   --etcd-compaction-interval=10s --tls-cert-file=api-server.crt --tls-private-key-file=api-server.key \

@@ -73,6 +73,7 @@ three_hosts() {
   in_checkout
   export HOME=$PWD AWS_EC2_METADATA_DISABLED=true
   . "$REPOSITORY/scripts/guides/hosts.sh"
+  . "$REPOSITORY/scripts/guides/deployment.sh"
 }
 
 # deployed_cluster: runs all commands of docs/deploy.md, which leave the shell ready for the following pages.
@@ -81,13 +82,8 @@ deployed_cluster() {
   eval "$(listing deploy sh)"
 }
 
-# prepare_host NAME: runs the loops with which docs/deploy.md installs and configures a host, for a further one.
-prepare_host() {
-  local heading
-  for heading in Install 'Create certificates' Configure; do
-    eval "$(section deploy "$heading" | sed -n "/^for m in/,\$ { s/^for m in m1 m2 m3/for m in $1/; p }")"
-  done
-}
+# install_host NAME: runs the loop with which docs/deploy.md installs the hosts, for one of them.
+install_host() { eval "$(section deploy Install | sed "s/^for m in m1 m2 m3/for m in $1/")"; }
 
 # Runs a client with long timeouts, and again if an election or a stalled member interrupts the request.
 guide_patiently() {

@@ -32,7 +32,7 @@ is_serving() {
 presents_new_certificates() {
   local m
   for m in m1 m2 m3; do
-    openssl s_client -connect $m:2379 -cert root.crt -key root.key </dev/null | openssl x509 | cmp - $m.crt
+    openssl s_client -connect $m:2379 -cert root.crt -key root.key </dev/null | openssl x509 | cmp - ../$m/member.crt
   done
 }
 

@@ -40,12 +40,10 @@ export async function checkBenchmark(directory: string, { inside, restart }: Mac
   // These two only forbid self-signed certificates.
   assert.deepEqual(await passedChecks(), ["2.3", "2.6"]);
 
-  const guide = readFileSync(join(root, "docs/deploy.md"), "utf8");
-  const issue = /^issue\(\) \{.*?^\}/ms.exec(guide)?.[0];
-  const createAuthority = /^## Create certificates.*?^```sh\n(.*?)^```/ms.exec(guide)?.[1];
-  const createMember = "issue member /CN=member IP:127.0.0.1; chown quorate ca.crt member.*";
-  await run(["bash", "-ec", [issue, createAuthority, createMember].join("\n")], { cwd: "/etc/quorate" });
-  const settings = /^ETCD_CERT_FILE=.*?(?=^END)/ms.exec(guide)?.[0] ?? "";
+  await run([join(root, "bin/quorateutl"), "deploy", "/run/deployment", "m1=127.0.0.1"]);
+  const install = "install -o quorate -m 600 m1/ca.crt m1/member.* admin/root.* /etc/quorate";
+  await run(["sh", "-c", install], { cwd: "/run/deployment" });
+  const settings = /^ETCD_CERT_FILE=.*/ms.exec(readFileSync("/run/deployment/m1/quorate.env", "utf8"))?.[0] ?? "";
   const urls = [
     "ETCD_LISTEN_CLIENT_URLS=https://127.0.0.1:2379",
     "ETCD_ADVERTISE_CLIENT_URLS=https://127.0.0.1:2379",

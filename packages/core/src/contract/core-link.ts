@@ -151,6 +151,7 @@ export function isSameState(one: ApiState, other: ApiState): boolean {
     one.isLearner === other.isLearner &&
     one.isAuthEnabled === other.isAuthEnabled &&
     one.databaseBytes === other.databaseBytes &&
+    one.quotaBytes === other.quotaBytes &&
     one.applyBacklog === other.applyBacklog &&
     isSameService(one.service, other.service) &&
     one.hasFreeSpace === other.hasFreeSpace &&

@@ -212,7 +212,7 @@ groups:
         labels: { severity: critical }
         annotations:
           summary: "{{ $labels.job }} has reached its quota (NOSPACE): writes that add data are rejected."
-          description: "Compact the history, defragment, then run quoratectl alarm disarm. Or raise --quota-backend-bytes."
+          description: "Compact the history, defragment, then run quoratectl alarm disarm. Or raise the quota with quoratectl config set quota-backend-bytes SIZE."
           runbook_url: docs/troubleshooting.md#the-database-has-reached-its-quota
       - alert: QuorateNearQuota
         expr: |-
@@ -224,7 +224,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "{{ $labels.job }} uses {{ $value | humanizePercentage }} of its quota."
-          description: "At 100 % writes are rejected. Compact the history and defragment, delete unneeded keys, or raise --quota-backend-bytes."
+          description: "At 100 % writes are rejected. Compact the history and defragment, delete unneeded keys, or raise the quota with quoratectl config set quota-backend-bytes SIZE."
           runbook_url: docs/troubleshooting.md#the-database-has-reached-its-quota
       - alert: QuorateGrowingFast
         # The first hour of a member, in which it receives its data, gives no trend.

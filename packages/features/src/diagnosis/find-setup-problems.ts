@@ -17,10 +17,9 @@ export function findDifferentSettings(members: Members): Finding[] {
     if (groups.length < 2) return [];
     const values = groups.map(([value, group]) => `${value} at ${formatMemberList(group.map(({ member }) => member))}`);
     const sentence = `The members disagree on --${setting}: ${values.join("; ")}.`;
-    const isLive = members.every(({ clusterSettings }) => clusterSettings.some(({ name }) => name === setting));
-    const advice = isLive
-      ? `Give all members the same value with "quoratectl config set ${setting} VALUE", or with their flags.`
-      : "Give all members the same value, and restart them one at a time, as docs/upgrade.md describes.";
+    const isLive = ofSetting.every(({ member }) => member.clusterSettings.some(({ name }) => name === setting));
+    const live = isLive ? ` Or set it for the whole cluster with quoratectl config set ${setting} VALUE.` : "";
+    const advice = `Give all members the same value, and restart them one at a time, as docs/upgrade.md describes.${live}`;
     const about = ofSetting.map(({ member }) => member.memberId);
     return [finding({ severity: Severity.WARNING, kind: "different-settings", sentence, advice, about }, { setting })];
   });

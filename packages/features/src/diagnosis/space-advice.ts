@@ -21,8 +21,9 @@ export function spaceAdvice(store: StoreState, members: readonly MemberCondition
   const skipped = members.some(({ learner, silent }) => learner || silent)
     ? " The defragmentation fails at a learner or an unreachable member, but continues with the others."
     : "";
-  const raise = "If the current keys need the space, raise --quota-backend-bytes on all members";
+  const raise =
+    "If the current keys need the space, raise the quota with quoratectl config set quota-backend-bytes SIZE";
   return isActive(AlarmType.NOSPACE)
-    ? `${deletion} To discard the history, shrink the files and disarm the alarm, run: ${commandList(...shrink, "alarm disarm")}.${skipped} ${raise} before you disarm the alarm.`
+    ? `${deletion} To discard the history, shrink the files and disarm the alarm, run: ${commandList(...shrink, "alarm disarm")}.${skipped} ${raise}, which also disarms the alarm.`
     : `${deletion} To discard the history and shrink the files, run: ${commandList(...shrink)}.${skipped} ${raise}.`;
 }

@@ -112,10 +112,9 @@ export const realRemedies: Remedies = {
     await host.ctl("del", "unneeded");
     await remedy(host, kind, "To discard the history", (advice) => runCommands(advice, host));
     await fill();
-    await remedy(host, kind, "before you disarm the alarm", async (advice) => {
-      await startAll([host], `${named(advice, /raise (\S+)/)}=20000000`);
-      await host.ctl("alarm", "disarm");
-    });
+    await remedy(host, kind, "raise the quota with quoratectl config set", (advice) =>
+      host.ctl("config", "set", named(advice, /config set (\S+) SIZE/), "20MB"),
+    );
   },
 
   "clocks-apart": async (kind) => {

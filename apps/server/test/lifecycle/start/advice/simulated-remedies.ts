@@ -3,7 +3,7 @@ import type { MemberId, PeerNetwork, PeerStatus } from "@quorate/common";
 import type { FindingKind } from "@quorate/core/condition";
 import { createFlow } from "@quorate/core/schedule";
 import { LoadCounter } from "@quorate/features/usage";
-import { DiagnoseResponse } from "@quorate/proto";
+import { DiagnoseResponse, SettingsChangeRequest } from "@quorate/proto";
 import { reliableNetwork } from "@quorate/testkit/internal";
 import { DataGenerator, makeUndecodable } from "@quorate/tests-data";
 import { isModelWrite } from "@quorate/tests-harness";
@@ -182,7 +182,11 @@ export const simulatedRemedies: Remedies = {
     // This is what a member of 0.7.0 reports. The suite `upgrade` has a real one.
     let report: object = {};
     const site = await start({ ports: ({ member }) => ({ processCondition: () => (member === m2 ? report : {}) }) });
-    await site.harness.must(m1, "Settings/Change", { set: [{ name: "log-level", value: "warn" }] });
+    site.harness.begin(
+      m1,
+      "Settings/Change",
+      SettingsChangeRequest.encode({ set: [{ name: "log-level", value: "warn" }] }),
+    );
     report = { clusterSettings: [] };
     await site.remedy(kind, "Upgrade it", () => {
       report = {};

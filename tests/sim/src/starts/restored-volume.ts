@@ -8,6 +8,7 @@ import { changeBuckets } from "@quorate/mvcc/internal";
 import type { SimulatedMachine } from "@quorate/testkit";
 import { clusterId } from "../sim-member.js";
 import { databaseOf } from "./disk-faults.js";
+import { stateDirectory } from "./host-disk.js";
 
 /** Puts the files of a restore on an empty machine. */
 export type Restore = (machine: SimulatedMachine) => void;
@@ -43,7 +44,8 @@ export async function restoresFor(size: number): Promise<readonly Restore[]> {
     for (const { id: member, name } of members) {
       const dataDir = join(scratch, name);
       await restoreSnapshot({ ...options, member, dataDir }, { clock: new RealClock(), logger: silentLogger });
-      made.push(restoreOf(dataDir));
+      // Every second member lacks the record of its origin, as after a restore by an earlier release.
+      made.push(restoreOf(dataDir, { hasOrigin: made.length % 2 === 0 }));
     }
     restores.set(size, made);
     return made;
@@ -52,17 +54,23 @@ export async function restoresFor(size: number): Promise<readonly Restore[]> {
   }
 }
 
-function restoreOf(dataDir: string): Restore {
+function restoreOf(dataDir: string, { hasOrigin }: { hasOrigin: boolean }): Restore {
   const { database, log } = memberPaths(dataDir);
   const name = readdirSync(log).find((one) => one.endsWith(".wal")) as string;
   // The rest of the segment is preallocated.
   const [bytes, segment] = [readFileSync(database), Uint8Array.from(readFileSync(join(log, name)).subarray(0, 16_384))];
+  const files = [{ directory: "/wal", name, content: segment }];
+  const origin = Uint8Array.from(readFileSync(`${database}.origin`));
+  if (hasOrigin) files.push({ directory: stateDirectory, name: "db.origin", content: origin });
   return (machine) => {
     const { disk } = machine;
     writeFileSync(databaseOf(machine), bytes);
-    disk.makeDirectory("/wal");
-    disk.open(`/wal/${name}`, "create").close();
-    disk.setContents(`/wal/${name}`, segment.slice());
-    for (const directory of ["/wal", "/"]) disk.syncDirectory(directory);
+    for (const file of files) {
+      const path = `${file.directory}/${file.name}`;
+      disk.makeDirectory(file.directory);
+      disk.open(path, "create").close();
+      disk.setContents(path, file.content.slice());
+      for (const directory of [file.directory, "/"]) disk.syncDirectory(directory);
+    }
   };
 }

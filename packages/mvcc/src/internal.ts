@@ -25,6 +25,8 @@ export { ReadPool } from "./read/read-pool.js";
 // A binary search.
 export { countBefore } from "./record/count-before.js";
 export { keyRangeFromWire, latin1FromBytes, latin1SpanOf, spanContains } from "./record/key-range.js";
+export { type PrefixNode, PrefixIndex } from "./record/prefix-index.js";
+export { chargeOfPut } from "./record/space-sums.js";
 export { UsageTally } from "./record/usage-tally.js";
 export { splitBatch } from "./watch/event-list.js";
 export type { HistoryRetention, LargeBatch } from "./watch/watch-types.js";

@@ -1,6 +1,6 @@
 import { assert } from "@quorate/common";
 import { assertNever, withCode } from "@quorate/common/internal";
-import type { UsageQuery, UsageReport } from "../record/usage-tally.js";
+import type { UsageQuery } from "../record/usage-tally.js";
 import { fitSlice } from "./write/compaction-space.js";
 import { Compactor } from "./write/compactor.js";
 import { Converter } from "./write/converter.js";
@@ -20,6 +20,7 @@ import { type Connection, openForWriting, type WriterSettings } from "./format/s
 import { type ContentCounters, SizeEstimate } from "./rewrite/size-estimate.js";
 import { SizeMeasurement } from "./rewrite/size-measurement.js";
 import { upgradeFormat } from "./write/upgrade.js";
+import { type PrefixQuery, PrefixScan } from "./query/prefix-scan.js";
 import { UsageScan } from "./query/usage-scan.js";
 import { WriteBack } from "./file/write-back.js";
 import { BackendWriter } from "./write/writer.js";
@@ -45,7 +46,7 @@ export class BackendExecutor {
   readonly #rewriter: Rewriter;
   // Knows whether a compaction has just rewritten the file, which makes a defragmentation unnecessary.
   readonly #fresh = new FreshFile();
-  readonly #usageScans = new Map<number, UsageScan>();
+  readonly #usageScans = new Map<number, UsageScan | PrefixScan>();
   #db: Connection;
   #writeBack: WriteBack | undefined;
   #logIndex: WritableFile | undefined;
@@ -266,8 +267,9 @@ export class BackendExecutor {
   }
 
   /** Continues the scan of space by key prefix that `id` names. @returns its report, or else its progress. */
-  #advanceUsage(id: number, query: UsageQuery | undefined): UsageReport | number {
-    const scan = query === undefined ? this.#usageScans.get(id) : new UsageScan(this.#db, query);
+  #advanceUsage(id: number, query: UsageQuery | PrefixQuery | undefined): NonNullable<BackendResult["usage"]> {
+    const begun = query && ("prefixes" in query ? new PrefixScan(this.#db, query) : new UsageScan(this.#db, query));
+    const scan = begun ?? this.#usageScans.get(id);
     assert(scan !== undefined, "a usage scan begins with its query");
     this.#usageScans.delete(id); // A failure ends it too.
     const usage = scan.advance(this.#db, this.#writer.state.lastRowId);

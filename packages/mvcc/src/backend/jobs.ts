@@ -4,6 +4,8 @@
 import type { BucketChange, DataFormat } from "../mvcc.js";
 import type { MvccFault } from "../mvcc-error.js";
 import type { Latin1Span } from "../record/key-range.js";
+import type { SpaceSums } from "../record/space-sums.js";
+import type { PrefixQuery } from "./query/prefix-scan.js";
 import type { UsageQuery, UsageReport } from "../record/usage-tally.js";
 import type { PartitionEdits } from "./format/partitions.js";
 import type { CompressionSavings } from "./format/compression-savings.js";
@@ -135,8 +137,8 @@ export type BackendJob =
   /** Frees SQLite's page cache. */
   | { kind: "release-pages" }
   | { kind: "hash"; request: HashRequest | undefined; rows: number }
-  /** A slice of a `UsageScan`. The first one has the query. */
-  | { kind: "usage"; id: number; query: UsageQuery | undefined }
+  /** A slice of a `UsageScan` or a `PrefixScan`. The first one has the query. */
+  | { kind: "usage"; id: number; query: UsageQuery | PrefixQuery | undefined }
   | { kind: "end-usage"; id: number }
   /**
    * Prefetch: builds a cache block, with all latest records, for each of these key partitions. An empty `spans` ends
@@ -175,7 +177,7 @@ export type BackendResult = Readonly<{
   isShortOfSpace?: boolean;
   hash?: number | undefined;
   /** The report, or until then the progress. */
-  usage?: UsageReport | number;
+  usage?: UsageReport | SpaceSums[] | number;
   /** Gather: a block for each span; undefined where records are too large for one. */
   blocks?: readonly (PrefetchedBlock | undefined)[];
   /** Rows looked at and removed, for spans and metrics. */

@@ -3,7 +3,7 @@ import type { BackendJob, BackendResult, BackendSize, BackendState } from "../ba
 import type { Work } from "./scheduler.js";
 import type { WriteBuffer } from "../write-buffer/write-buffer.js";
 import type { Memtable } from "../write-buffer/memtable.js";
-import type { EntryId } from "../mvcc.js";
+import type { BucketChange, EntryId } from "../mvcc.js";
 import { PeriodicCheckpoint } from "./periodic-checkpoint.js";
 import type { MvccTelemetry } from "./telemetry.js";
 
@@ -25,6 +25,8 @@ export interface FlushListener {
   flushed(memtables: readonly Memtable[], result: BackendResult): void;
   /** Called after a checkpoint that wrote the pages of maintenance work (a compaction or a format conversion). */
   maintained(workMs: number): void;
+  /** The rows that each flush adds, which describe the file and belong to no entry. */
+  localChanges(): BucketChange[];
 }
 
 type Waiter = Readonly<{ index: LogIndex; resolve: () => void; reject: (error: Error) => void }>;
@@ -67,6 +69,8 @@ export class Flusher {
   #timer: Timer | undefined;
   /** True once the flush delay of the buffered changes has passed. */
   #isDue = false;
+  /** True if a flush is needed for the sake of `localChanges` alone. */
+  #isRequested = false;
   /** The log index of the last applied compaction. */
   #compactionIndex = 0;
   #wantsCheckpoint = false;
@@ -167,6 +171,11 @@ export class Flusher {
     this.#waitForQuiet(0);
   }
 
+  requestFlush(): void {
+    this.#isRequested = true;
+    this.#wake();
+  }
+
   #waitForQuiet(longestMs: number): void {
     const { bytes } = this.#writeBuffer;
     const delayMs = Math.min(this.#periodic.isRecent ? steadyQuietMs : quietMs, longestMs);
@@ -256,7 +265,7 @@ export class Flusher {
 
   #needsFlush(): boolean {
     const waits = (waiter: Waiter): boolean => waiter.index > this.flushed.index;
-    if (this.#flushWaiters.some(waits) || this.#durableWaiters.some(waits)) return true;
+    if (this.#isRequested || this.#flushWaiters.some(waits) || this.#durableWaiters.some(waits)) return true;
     if (this.#writeBuffer.isEmpty) return false;
     if (this.flushed.index < this.#compactionIndex) return true;
     return this.#isDue || this.#emptyWaiter !== undefined || this.#writeBuffer.bytes >= this.#settings.flushBytes;
@@ -264,6 +273,7 @@ export class Flusher {
 
   #flush(): Work {
     if (this.#periodic.next === "flush") this.#cancelTimer();
+    this.#isRequested = false;
     const memtables = this.#writeBuffer.selectForFlush();
     const last = memtables[memtables.length - 1] as Memtable;
     const { applied, revision, compacted, lastRowId } = last.state;
@@ -275,7 +285,7 @@ export class Flusher {
       kind: "flush",
       writesBack: this.#settings.writesBack,
       batches,
-      bucketChanges: memtables.flatMap((memtable) => memtable.bucketChanges),
+      bucketChanges: [...memtables.flatMap((memtable) => memtable.bucketChanges), ...this.#listener.localChanges()],
       state: {
         appliedIndex: applied.index,
         appliedTerm: applied.term,

@@ -3,6 +3,8 @@ import type { Span } from "@quorate/common/internal";
 import { crc32c } from "@quorate/common/internal/crc32c";
 import { emptyHash } from "../backend/query/hasher.js";
 import type { BackendJob, HashRequest } from "../backend/jobs.js";
+import type { PrefixQuery } from "../backend/query/prefix-scan.js";
+import type { SpaceSums } from "../record/space-sums.js";
 import type { Buckets } from "../write-buffer/buckets.js";
 import type { Compactions } from "./compaction.js";
 import type { HashLock } from "./hash-lock.js";
@@ -64,23 +66,31 @@ export class Scans {
   }
 
   /** @param flushedRevision compactions beyond it wait, because they would remove rows that count as live. */
-  async usage(query: UsageQuery, flushedRevision: number, { signal, onProgress }: UsageOptions): Promise<UsageReport> {
+  async usage(query: UsageQuery, flushedRevision: number, options: UsageOptions): Promise<UsageReport> {
     const release = this.#parts.owner.hold({ kind: "reader", revision: flushedRevision });
-    const id = ++this.#lastId;
     // Copy the prefix, because sending a view would clone its whole buffer.
-    const first = { ...query, prefix: new Uint8Array(query.prefix) };
+    const scanning = this.#scan({ ...query, prefix: new Uint8Array(query.prefix) }, options);
+    return (await scanning.finally(release)) as UsageReport;
+  }
+
+  /** The caller keeps compactions from removing the rows. */
+  async prefixSums(query: PrefixQuery): Promise<SpaceSums[]> {
+    return (await this.#scan(query, {})) as SpaceSums[];
+  }
+
+  async #scan(first: UsageQuery | PrefixQuery, { signal, onProgress }: UsageOptions): Promise<object> {
+    const id = ++this.#lastId;
     let progress: number | undefined;
     const nextJob = (): BackendJob =>
       signal?.aborted
         ? { kind: "end-usage", id }
         : { kind: "usage", id, query: progress === undefined ? first : undefined };
-    const scanning = this.#parts.scheduler.runUntil(nextJob, ({ usage }) => {
+    const { usage } = await this.#parts.scheduler.runUntil(nextJob, ({ usage }) => {
       if (typeof usage !== "number") return true;
       progress = Math.max(progress ?? 0, usage);
       onProgress?.(progress);
       return false;
     });
-    const { usage } = await scanning.finally(release);
     if (typeof usage !== "object") throw signal?.reason;
     return usage;
   }

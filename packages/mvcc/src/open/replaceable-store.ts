@@ -19,7 +19,7 @@ export type StoreOpener = Readonly<{
 export type PeerCopies = Pick<Store, "backup" | "backupForPeer" | "checkSpaceForPeer" | "releaseFile">;
 
 /** A store with the members that the server needs beyond the public interface. */
-export type MemberStore = Mvcc & PeerCopies & Pick<Store, "owner" | "files" | "temporaryPath">;
+export type MemberStore = Mvcc & PeerCopies & Pick<Store, "owner" | "prefixes" | "files" | "temporaryPath">;
 
 /**
  * Keeps one stable store object for callers while `install` replaces the file, and with it the `Store` behind the

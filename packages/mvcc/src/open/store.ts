@@ -29,6 +29,7 @@ import { Flusher, type FlushSettings } from "../jobs/flusher.js";
 import { FormatUpgrade } from "../jobs/format-upgrade.js";
 import { ChangeFeed } from "../read-replica/change-feed.js";
 import { HashLock } from "../jobs/hash-lock.js";
+import { PrefixLedger } from "../jobs/prefix-ledger.js";
 import { Scans } from "../jobs/scans.js";
 import { WriteBuffer } from "../write-buffer/write-buffer.js";
 import type { Memtable, MemtableState } from "../write-buffer/memtable.js";
@@ -163,6 +164,7 @@ export class Store
   readonly #spaceMeasurements: UnusedSpaceMeasurements;
   readonly #defragmentations: Defragmentations;
   readonly #scans: Scans;
+  readonly #prefixes: PrefixLedger;
   readonly #upgrade: FormatUpgrade;
   readonly #buckets: Buckets;
   /** Encodes the updates for read replicas, which serve ranges in other threads. */
@@ -225,6 +227,7 @@ export class Store
     const listener = {
       flushed: (memtables: readonly Memtable[], result: BackendResult) => this.#onFlushed(memtables, result),
       maintained: (workMs: number) => this.#scheduler.pauseAfter(workMs),
+      localChanges: () => this.#prefixes.save(),
     };
     const { settings, ports } = parts;
     this.#flusher = new Flusher(
@@ -286,6 +289,7 @@ export class Store
       size: () => this.#size,
     };
     const onFinished = (): void => {
+      this.#prefixes.onCompactionFinished();
       if (this.#compactions.finished === this.#compacted) this.#defragmentations.afterCompaction();
     };
     this.#compactions = new Compactions(
@@ -302,6 +306,16 @@ export class Store
     const { logger } = ports;
     this.#defragmentations = new Defragmentations({ ...rewriting, compactions: this.#compactions, logger });
     this.#scans = new Scans({ ...shared, store: this, buckets: this.#buckets, compactions: this.#compactions });
+    this.#prefixes = new PrefixLedger({
+      ...shared,
+      store: this,
+      buckets: this.#buckets,
+      compactions: this.#compactions,
+      scan: (query) => this.#scans.prefixSums(query),
+      requestFlush: () => this.#flusher.requestFlush(),
+      isOpen: () => this.#failure === undefined && !this.#isClosed,
+      logger,
+    });
     const upgrading = { owner, size: () => this.#size };
     this.#upgrade = new FormatUpgrade({
       ...upgrading,
@@ -314,6 +328,10 @@ export class Store
 
   get owner(): FileOwner {
     return this.#parts.owner;
+  }
+
+  get prefixes(): PrefixLedger {
+    return this.#prefixes;
   }
 
   get files(): Runtime["files"] {
@@ -410,6 +428,7 @@ export class Store
     for (const change of outcome.bucketChanges) this.#buckets.apply(change, entry.index);
     this.#flusher.onWrittenDirectly(entry, lastRowId);
     this.#setApplied(entry);
+    this.#prefixes.commitStaged();
   }
 
   prefetch(keys: Iterable<Uint8Array>): void {
@@ -433,8 +452,10 @@ export class Store
     const { changes, bucketChanges } = outcome;
     this.#revision = outcome.revision;
     this.#lastRowId = outcome.lastRowId;
+    this.#prefixes.add(changes, { isStaged: false });
     if (outcome.compact !== undefined) {
       this.#compacted = outcome.compact;
+      this.#prefixes.onCompactionApplied();
       this.writeBuffer.active.compactions.push({ ...this.#compactions.request(outcome.compact), parent });
       this.#flusher.onCompactionApplied(outcome.entry.index);
     }

@@ -2,6 +2,9 @@ import type { LogIndex } from "@quorate/common";
 import type { BucketChange } from "../mvcc.js";
 import { bytesFromLatin1 } from "../record/key-range.js";
 
+/** The table in which a `PrefixLedger` saves its sums. It differs between stores with the same content. */
+export const ledgerBucket = "prefixLedger";
+
 /**
  * The side tables (etcd's buckets) for leases, members, alarms and users. They are small and held completely in memory.
  * Keys are latin1.
@@ -33,7 +36,7 @@ export class Buckets {
   content(): Uint8Array {
     const parts: Uint8Array[] = [];
     for (const [name, bucket] of [...this.#buckets].sort(byName)) {
-      if (bucket.size === 0) continue;
+      if (bucket.size === 0 || name === ledgerBucket) continue;
       parts.push(Buffer.from(name));
       for (const [key, value] of [...bucket].sort(byName)) parts.push(bytesFromLatin1(key), value);
     }

@@ -5,6 +5,7 @@ import type { BackendJob } from "../backend/jobs.js";
 import type { BackendKey } from "../backend/query/reader.js";
 import type { WriteBuffer } from "../write-buffer/write-buffer.js";
 import type { Memtable } from "../write-buffer/memtable.js";
+import type { PrefixLedger } from "../jobs/prefix-ledger.js";
 import type { Scheduler } from "../jobs/scheduler.js";
 import type { BucketChange, Change, EntryId, KeyPut, Write } from "../mvcc.js";
 import type { MvccError } from "../mvcc-error.js";
@@ -21,6 +22,7 @@ export interface LargeTransactionHost extends VersionHost {
   readonly writeBuffer: WriteBuffer;
   readonly view: ReadView;
   readonly bounds: ReadBounds;
+  readonly prefixes: Pick<PrefixLedger, "add" | "discardStaged">;
   /** The database has committed. Makes the outcome visible. */
   finishLargeTransaction(outcome: TransactionOutcome, edits: readonly PartitionEdits[]): void;
 }
@@ -73,6 +75,7 @@ export class LargeTransaction {
     this.#options = options;
     this.#versions = new VersionWriter(host);
     this.#part = host.writeBuffer.detachedMemtable();
+    host.prefixes.discardStaged();
     scheduler.reserve();
   }
 
@@ -201,6 +204,7 @@ export class LargeTransaction {
     const compactedPlusOne = bounds.compacted === undefined ? 0 : bounds.compacted + 1;
     const state = { appliedIndex: index, appliedTerm: term, revision, compactedPlusOne, lastRowId };
     this.#options.onPart(this.#part.versions);
+    this.#host.prefixes.add(this.#part.versions, { isStaged: true });
     const job: BackendJob = {
       kind: "flush",
       batches: [this.#part.encodeBatch()],

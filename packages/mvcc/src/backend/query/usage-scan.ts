@@ -76,28 +76,39 @@ export class UsageScan {
     return this.#rows - before;
   }
 
-  #count({ rowId, kind, bytes, start, end }: ScannedRow): void {
-    const { keyStart, keyEnd, valueStart, valueEnd, lease } = parseRecord(bytes, start, end);
+  #count(row: ScannedRow): void {
+    const { rowId, kind, bytes, start, end } = row;
+    const record = parseRecord(bytes, start, end);
+    const { keyStart, keyEnd, lease } = record;
     const key = bytes.subarray(keyStart, keyEnd);
     if (!this.#tally.covers(key)) return;
     const isLive =
       kind !== rowKind.deletion && (this.#superseded.has(rowId) || this.#statements.latest.get(key) === rowId);
-    let valueBytes = valueEnd - valueStart;
     let recordBytes = end - start + trailer.plainBytes;
     if (isCompressedAt(bytes, end)) {
       const originalBytes = originalAt(bytes, end).bytes;
-      // The original differs only in the value and in the length before it.
-      const fieldBytes = originalBytes - (end - start) + valueBytes + varintLength(valueBytes);
-      valueBytes = fieldBytes - 1;
-      while (valueBytes + varintLength(valueBytes) > fieldBytes) valueBytes--;
       recordBytes = end - start + trailer.compressedBytes;
       recordBytes += addSavings(noSavings, originalBytes, recordBytes).extremeSavedBytes;
     }
     // The key is repeated in `latest`, `leased` and `versions`.
     const indexRows = Number(isLive) + Number(isLive && lease !== undefined) + Number(kind !== rowKind.put);
     const storedBytes = recordBytes + rowOverheadBytes + indexRows * (key.length + rowOverheadBytes);
-    this.#tally.add({ key, valueBytes, storedBytes, isLive });
+    this.#tally.add({ key, valueBytes: valueBytesAt(row, record), storedBytes, isLive });
   }
+}
+
+/** The length of a row's value before compression. */
+export function valueBytesAt(
+  { bytes, start, end }: ScannedRow,
+  { valueStart, valueEnd }: Readonly<{ valueStart: number; valueEnd: number }>,
+): number {
+  const storedBytes = valueEnd - valueStart;
+  if (!isCompressedAt(bytes, end)) return storedBytes;
+  // The original differs only in the value and in the length before it.
+  const fieldBytes = originalAt(bytes, end).bytes - (end - start) + storedBytes + varintLength(storedBytes);
+  let valueBytes = fieldBytes - 1;
+  while (valueBytes + varintLength(valueBytes) > fieldBytes) valueBytes--;
+  return valueBytes;
 }
 
 function prepareScan(db: Connection): ScanStatements {

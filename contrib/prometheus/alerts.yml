@@ -226,6 +226,18 @@ groups:
           summary: "{{ $labels.job }} uses {{ $value | humanizePercentage }} of its quota."
           description: "At 100 % writes are rejected. Compact the history and defragment, delete unneeded keys, or raise the quota with quoratectl config set quota-backend-bytes SIZE."
           runbook_url: docs/troubleshooting.md#the-database-has-reached-its-quota
+      - alert: QuoratePrefixQuotaNearlyFull
+        expr: |-
+          max by (job, prefix) (
+            quorate_quota_used_bytes / quorate_quota_limit_bytes > 0.8
+            or quorate_quota_used_keys / quorate_quota_limit_keys > 0.8
+          )
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: "The prefix '{{ $labels.prefix }}' of {{ $labels.job }} uses {{ $value | humanizePercentage }} of its quota."
+          description: "At 100 % its writes are rejected. Delete unneeded keys and compact, or raise the limit with quoratectl quota set."
+          runbook_url: docs/reference/quotas.md
       - alert: QuorateGrowingFast
         # The first hour of a member, in which it receives its data, gives no trend.
         expr: |-

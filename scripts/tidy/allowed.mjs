@@ -101,7 +101,7 @@ export const floors = {
   "packages/features/src": [
     "etcd-peers",
     "",
-    ["audit", "backup", "diagnosis", "maintenance", "integrity", "migration", "settings", "usage", "witness"],
+    ["audit", "backup", "diagnosis", "maintenance", "integrity", "migration", "quotas", "settings", "usage", "witness"],
     "origin",
   ],
   "apps/server/src": [

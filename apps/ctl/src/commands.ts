@@ -29,6 +29,7 @@ import { migration } from "./commands/migration/migration.js";
 import { moveLeader } from "./commands/move-leader.js";
 import { options } from "./commands/options.js";
 import { put } from "./commands/put.js";
+import { quota } from "./commands/quota.js";
 import { role } from "./commands/role/role.js";
 import { scrub } from "./commands/scrub.js";
 import { snapshot } from "./commands/snapshot.js";
@@ -93,6 +94,7 @@ Examples (add --endpoints=<host>:2379 for a remote member):
       ls,
       dump,
       load,
+      quota,
       options,
       helpCommand(() => root),
     ],

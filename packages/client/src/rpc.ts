@@ -84,6 +84,10 @@ export const rpcs = {
     proto.MigrationFinishRequest,
     proto.MigrationFinishResponse,
   ]),
+  /** Quorate's own: limits on the space and the keys of a prefix. */
+  quotaSet: rpc("/quoratepb.Quota/Set", () => [proto.QuotaSetRequest, proto.QuotaResponse]),
+  quotaRemove: rpc("/quoratepb.Quota/Remove", () => [proto.QuotaRemoveRequest, proto.QuotaResponse]),
+  quotaList: rpc("/quoratepb.Quota/List", () => [proto.QuotaListRequest, proto.QuotaResponse]),
   /** Quorate's own: cluster settings. */
   settingsList: rpc("/quoratepb.Settings/List", () => [proto.SettingsListRequest, proto.SettingsResponse]),
   settingsChange: rpc("/quoratepb.Settings/Change", () => [proto.SettingsChangeRequest, proto.SettingsResponse]),

@@ -81,3 +81,4 @@ export { verificationErrorOf } from "./tls/openssl-verdict.js";
 export { findIncompatibilities } from "./tls/verify-peer.js";
 export { VarintReader, varintLength, writeVarint } from "./varint.js";
 export type { Context, Span } from "@opentelemetry/api";
+export { parseByteSize } from "./byte-size.js";

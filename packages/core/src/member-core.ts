@@ -37,6 +37,7 @@ export class MemberCore implements CoreLink {
   readonly #features: FeatureSet;
   /** Keeps the log safe for etcd members while a cluster migrates from etcd. */
   readonly #logGuard: Features["logGuard"];
+  readonly #writeGuard: Features["writeGuard"];
   readonly #changeRecorder: Features["changes"];
   readonly #ready: Promise<void>;
   readonly #caughtUp: Promise<void>;
@@ -51,6 +52,7 @@ export class MemberCore implements CoreLink {
     this.#core = core;
     this.#features = new FeatureSet(features.all);
     this.#logGuard = features.logGuard;
+    this.#writeGuard = features.writeGuard;
     this.#changeRecorder = features.changes;
     this.#requestParts = openRequestParts(core, this.#features, {
       send: (message) => this.#schedule(message),
@@ -224,13 +226,25 @@ export class MemberCore implements CoreLink {
     const message = this.#admit(unchecked);
     if (message === undefined) return false;
     const isGrant = fieldOf(message.entry) === EntryField.leaseGrant;
-    if (isGrant && !this.#core.leaseMemory.admits(this.#core.flows.of(message.caller), message.entry)) {
+    const spaceFor = isGrant && this.#writeGuard.isActive ? this.#writeGuard.leasesMax() : Infinity;
+    if (isGrant && !this.#core.leaseMemory.admits(this.#core.flows.of(message.caller), message.entry, spaceFor)) {
       this.#core.requests.fail(message.serial, { code: "server/too-many-leases" });
       return false;
     }
     if (!this.#core.deletionGuard.admits(message.serial, message.entry)) return false;
+    if (this.#writeGuard.isActive && !this.#passesGuard(message, unchecked.coversRange)) return false;
     this.#propose(message);
     return true;
+  }
+
+  #passesGuard(message: WriteRequest, coversRange: WriteRequest["coversRange"]): boolean {
+    const resume = (isWanted: () => boolean): void =>
+      this.#requestParts.writes.add(this.#core.flows.of(message.caller), { ...message, coversRange }, () => {
+        if (this.#isStopped || !isWanted()) return false;
+        this.#propose(message);
+        return true;
+      });
+    return this.#writeGuard.admits({ serial: message.serial, entry: message.entry, resume });
   }
 
   /** Checks the caller's permissions, and routes the message to the component that handles its kind. */
@@ -276,6 +290,7 @@ export class MemberCore implements CoreLink {
       case "move-leader":
         return this.#moveLeader(message);
       case "raise-no-space":
+        if (this.#writeGuard.isActive && !this.#writeGuard.isSpaceShort()) return;
         return this.#requestParts.spaceAlarm.raise();
       case "lock-wait":
       case "lock-wait-end":

@@ -54,7 +54,7 @@ export function openReplicationParts(
   const { responses, logins, spaceAlarm, watches, leaveCluster, clusterVersion } = requestParts;
   // `origins` checks that peers' data comes from the same bootstrap or restore, `logGuard` keeps the log safe for etcd
   // members during a migration, and `changes` records the client and time of each revision.
-  const { origins, logGuard, changes } = featureRoles;
+  const { origins, logGuard, writeGuard, changes } = featureRoles;
 
   const compacted = new CompactedLog(core, { batchBytes: options.memory?.logTailBytes }, ports);
   const snapshotSender = new SnapshotSender(
@@ -153,6 +153,7 @@ export function openReplicationParts(
       changeMembers,
       leaveCluster,
       logGuard,
+      writeGuard,
       hooks,
     },
     options,

@@ -4,6 +4,7 @@ import { diagnosisRpcs } from "./diagnosis/rpcs.js";
 import { integrityRpcs } from "./integrity/rpcs.js";
 import { maintenanceRpcs } from "./maintenance/rpcs.js";
 import { migrationRpcs } from "./migration/rpcs.js";
+import { quotaRpcs } from "./quotas/rpcs.js";
 import { settingsRpcs } from "./settings/rpcs.js";
 import { usageRpcs } from "./usage/rpcs.js";
 import { witnessRpcs } from "./witness/rpcs.js";
@@ -16,6 +17,7 @@ const rpcsByFeature = {
   migration: migrationRpcs,
   integrity: integrityRpcs,
   usage: usageRpcs,
+  quotas: quotaRpcs,
   witness: witnessRpcs,
 };
 

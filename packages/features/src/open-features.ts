@@ -13,6 +13,7 @@ import type { CorruptionCheck } from "./maintenance/corruption-check.js";
 import { openMaintenance } from "./maintenance/feature.js";
 import type { OriginRecord } from "./origin/origin-check.js";
 import { Migration, type OpenMigration } from "./migration/feature.js";
+import { openQuotas, type QuotaUse } from "./quotas/feature.js";
 import type { SettingsCatalog } from "./settings/catalog.js";
 import { openSettings } from "./settings/feature.js";
 import { openUsage } from "./usage/feature.js";
@@ -45,6 +46,8 @@ export type FeatureAccess = Readonly<{
   witnessStatus: Pick<WitnessStatus, "isRedundant">;
   /** Counts the reads that an API thread has served itself. */
   addLoad(period: LoadPeriod): void;
+  /** The quotas of key prefixes, with their use. */
+  quotaUses(): QuotaUse[];
 }>;
 
 type FeatureDependencies = Readonly<{
@@ -67,15 +70,27 @@ export function openFeatures(
   const maintenance = openMaintenance(core, dependencies.origin);
   const migration = new Migration(core, dependencies.openMigration);
   const usage = openUsage(core);
+  const quotas = openQuotas(core);
   const witness = openWitnessFeature(core);
   const diagnosis = openDiagnosis(core, async (members) => [
     ...settings.findings(members),
     ...witness.status.findings(members),
     ...(await usage.findings(members)),
+    ...(core.readIndexQueue.hasCaughtUp ? quotas.findings() : []),
   ]);
   const backup = openBackupFeature(core, { create: dependencies.createBackup, departures: migration.departures });
   const integrity = openIntegrity(core, dependencies);
-  const opened: OpenedFeatures = { settings, maintenance, diagnosis, backup, migration, integrity, usage, witness };
+  const opened: OpenedFeatures = {
+    settings,
+    maintenance,
+    diagnosis,
+    backup,
+    migration,
+    integrity,
+    usage,
+    quotas,
+    witness,
+  };
   const { originCheck, corruptionCheck } = maintenance;
   core.memberConditions.include(() => {
     // The generation, a hash of the cluster's first request, tells apart clusters with the same IDs. It is not reported
@@ -86,7 +101,13 @@ export function openFeatures(
   });
   const { changes, traces } = diagnosis;
   return {
-    features: { all: Object.values(opened), origins: originCheck, logGuard: migration, changes },
+    features: {
+      all: Object.values(opened),
+      origins: originCheck,
+      logGuard: migration,
+      writeGuard: quotas.guard,
+      changes,
+    },
     access: {
       history: () => originCheck.history(),
       onOriginMismatch: originCheck.mismatch,
@@ -98,6 +119,7 @@ export function openFeatures(
       integrity,
       witnessStatus: witness.status,
       addLoad: usage.addLoad,
+      quotaUses: quotas.uses,
     },
   };
 }

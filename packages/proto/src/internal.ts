@@ -33,6 +33,7 @@ export {
   NamedValuesVersion,
   PeerCondition,
   PrefixLoad,
+  PrefixQuota,
   PrefixUsage,
   RefusedConnection,
   RelayedConditions,

@@ -106,6 +106,7 @@ describe("services", () => {
       "grpc.health.v1.Health",
       "quoratepb.Insight",
       "quoratepb.Migration",
+      "quoratepb.Quota",
       "quoratepb.Settings",
       "quoratepb.Witness",
     ];

@@ -47,6 +47,8 @@ export const publicErrors = {
     message: "RangeStream does not support revision filters",
   },
   "server/no-space": { status: Code.ResourceExhausted, message: "etcdserver: mvcc: database space exceeded" },
+  "server/quota-exceeded": { status: Code.ResourceExhausted, message: "quorate: quota exceeded" },
+  "server/quota-not-found": { status: Code.NotFound, message: "quorate: no quota is set for this prefix" },
   "server/too-many-leases": {
     status: Code.ResourceExhausted,
     message: "etcdserver: too many leases for the memory of this member",
@@ -277,6 +279,8 @@ export function publicError(fault: Fault): PublicError {
   const error = publicErrors[fault.code];
   const hasReason =
     fault.code === "server/response-lost" ||
+    fault.code === "server/quota-exceeded" ||
+    fault.code === "server/quota-not-found" ||
     fault.code === "server/repair-refused" ||
     fault.code === "server/witness-refused" ||
     fault.code === "server/bad-value" ||

@@ -10,6 +10,8 @@ export type ServerFault =
   | { code: "server/range-stream-sort" }
   | { code: "server/range-stream-filter" }
   | { code: "server/no-space" }
+  | { code: "server/quota-exceeded"; reason: string }
+  | { code: "server/quota-not-found"; reason: string }
   | { code: "server/too-many-leases" }
   | { code: "server/corrupt" }
   | { code: "server/request-too-large" }

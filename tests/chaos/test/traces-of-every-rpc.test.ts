@@ -125,6 +125,9 @@ async function callOperations({ call }: Caller, leader: ChaosMember): Promise<vo
   await call("Health/Watch", {}, [], { responses: 1 });
   await call("Settings/Change", { set: [{ name: "backup-retention-days", value: "1" }] }, entry);
   await call("Settings/List", {}, local);
+  await call("Quota/Set", { prefix: Buffer.from("/tenant/"), keysLimit: 10n }, entry);
+  await call("Quota/List", {}, local);
+  await call("Quota/Remove", { prefix: Buffer.from("/tenant/") }, entry);
   await call("Insight/Top", {}, asks);
   await call("Insight/Traces", {}, asks);
   await call("Insight/Trace", { id: "unknown" }, asks, { error: /trace|request/ });

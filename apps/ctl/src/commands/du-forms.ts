@@ -83,7 +83,7 @@ function shareOf(bytes: bigint, { quotaBytes }: DiskUsageReport): string {
 }
 
 /** Aligns all columns to the right, except the last one. */
-function printColumns(page: OutputWriter, { header, rows }: Table): void {
+export function printColumns(page: OutputWriter, { header, rows }: Table): void {
   const lines = [header.map((name) => name.toUpperCase()), ...rows];
   const widths = header.slice(0, -1).map((_, at) => Math.max(...lines.map((line) => line[at]?.length ?? 0)));
   for (const line of lines) page.line(line.map((cell, at) => cell.padStart(widths[at] ?? 0)).join("  "));

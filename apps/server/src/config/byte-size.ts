@@ -1,16 +1,7 @@
+import { parseByteSize } from "@quorate/common/internal";
 import type { Parsed, Setting } from "./setting.js";
 
-const prefixes = "kmgt";
-
-/** Parses `268435456`, `256MiB`, `256Mi` or `1.5G`. As in Kubernetes, only units with an `i` are powers of 1024. */
-export function parseByteSize(text: string): Parsed<number> {
-  const match = /^(\d+(?:\.\d+)?) ?(?:([kmgt])(i)?)?b?$/i.exec(text.trim());
-  if (match === null) return { kind: "invalid", reason: "expected a size such as 256MiB, 1G or a number of bytes" };
-  const [, number, prefix, binary] = match;
-  const power = prefix === undefined ? 0 : prefixes.indexOf(prefix.toLowerCase()) + 1;
-  const value = Math.ceil(Number(number) * (binary === undefined ? 1000 : 1024) ** power);
-  return Number.isSafeInteger(value) ? { kind: "value", value } : { kind: "invalid", reason: "value out of range" };
-}
+export { parseByteSize };
 
 /** A number of bytes, with or without a unit. */
 export function byteSize(fallback: number, help: string): Setting<number> {

@@ -35,6 +35,7 @@ import { collectLoad } from "../metrics/collect-load.js";
 import { collectMember } from "../metrics/collect-member.js";
 import { collectMemory } from "../metrics/collect-memory.js";
 import { collectClientLoad, sumOfLoads } from "../metrics/collect-traffic.js";
+import { collectQuotas } from "../metrics/collect-quotas.js";
 import { collectWitness } from "../metrics/collect-witness.js";
 import { observeCore } from "../metrics/observe-core.js";
 import { PrefixMetrics } from "../metrics/prefix-metrics.js";
@@ -213,6 +214,7 @@ class ServingMember implements RunningMember {
     collectLoad(metrics, member);
     collectDisks(metrics, { list: this.#spaces, isFull: () => !member.api.state.hasFreeSpace });
     collectWitness(metrics, member.core);
+    collectQuotas(metrics, member.core);
     if (member.core.backup !== undefined) collectBackup(metrics, member.core.backup);
     metrics.exemplarsFrom(() => exemplarsOf(member.core.traces.list(), { isExporting: config.tracing !== undefined }));
     metrics.onCollect(() => prefixes.collect(member.state.mvcc));

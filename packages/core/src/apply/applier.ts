@@ -21,7 +21,7 @@ import {
   viewEntry,
 } from "@quorate/state-machine";
 import type { CoreOptions, CorePorts } from "../contract/core-options.js";
-import type { ChangeRecorder, LogGuard } from "../contract/feature.js";
+import type { ChangeRecorder, LogGuard, WriteGuard } from "../contract/feature.js";
 import type { LiveOptions } from "../contract/live-options.js";
 import type { ApplyProgress } from "../contract/apply-progress.js";
 import type { PendingRequests } from "../contract/pending-requests.js";
@@ -107,6 +107,7 @@ type ApplierDependencies = Readonly<{
   leaveCluster: LeaveCluster;
   /** While the cluster migrates from etcd, it delays an entry or overrides its apply, to match the etcd members. */
   logGuard: Pick<LogGuard, "delayOf" | "examine">;
+  writeGuard: Pick<WriteGuard, "applied">;
   hooks: {
     /** All entries up to this one are applied. Called once for each batch of entries. */
     applied(entry: Entry): void;
@@ -326,6 +327,7 @@ export class Applier {
     stages.applied(index, nowMs, tookMs);
     if (isAwaited) {
       stages.served(view.serial, nowMs, index);
+      this.#dependencies.writeGuard.applied(view.serial);
       this.#finishedWrite = this.#dependencies.writes.find(view.serial);
       progress.ownBufferedBytes += Math.max(0, state.mvcc.writeBufferBytes() - bufferedBefore);
     }

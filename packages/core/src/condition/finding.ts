@@ -31,6 +31,7 @@ export const findingKinds = [
   "no-leader",
   "peer-refused",
   "prefix-fills-quota",
+  "prefix-near-quota",
   "probable-bug",
   "quota-reached",
   "repaired",

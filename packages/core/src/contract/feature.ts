@@ -47,6 +47,25 @@ export interface LogGuard {
   snapshotDelivered(to: MemberId): void;
 }
 
+/**
+ * A write that has passed the core's checks. `resume` queues it again after a wait. When its turn comes, it is proposed
+ * if `isWanted` returns true.
+ */
+export type GuardedWrite = Readonly<{ serial: number; entry: Uint8Array; resume(isWanted: () => boolean): void }>;
+
+/** Keeps tenants within their quotas. Only `applied` is called while it is not active. */
+export interface WriteGuard {
+  readonly isActive: boolean;
+  /** @returns false if the guard has become the owner of the request, and will fail or resume it. */
+  admits(write: GuardedWrite): boolean;
+  /** A request of this member has been applied, whatever its outcome. */
+  applied(serial: number): void;
+  /** The number of leases that the cluster has space for. */
+  leasesMax(): number;
+  /** Whether the database is so full that a refused write justifies the NOSPACE alarm. */
+  isSpaceShort(): boolean;
+}
+
 /** Records the client and the time of each revision. Called for every write. */
 export interface ChangeRecorder {
   /** The request numbered `serial` is a write by `client`, which is a label of its address and program. */
@@ -55,10 +74,11 @@ export interface ChangeRecorder {
   changed(view: EntryView, context: ApplyContext, before: number, revision: number, nowMs: number): void;
 }
 
-/** The features of a member, and the three roles in which the request path calls one directly. */
+/** The features of a member, and the roles in which the request path calls one directly. */
 export type Features = Readonly<{
   all: readonly Feature[];
   origins: OriginGuard;
   logGuard: LogGuard;
+  writeGuard: WriteGuard;
   changes: ChangeRecorder;
 }>;

@@ -38,7 +38,7 @@ export {
 } from "./core-options.js";
 export { expectsProgress } from "./expects-progress.js";
 export { connectionFraction, FairShare, reserveFraction } from "./fair-share.js";
-export type { ChangeRecorder, Feature, Features, LogGuard } from "./feature.js";
+export type { ChangeRecorder, Feature, Features, GuardedWrite, LogGuard, WriteGuard } from "./feature.js";
 export { isLeaving } from "./is-leaving.js";
 export { isLinkFault, type LinkFault, linkFaults, type LinkState } from "./link-state.js";
 export { PendingRequests, type RequestOwner } from "./pending-requests.js";

@@ -37,16 +37,23 @@ export class LeaseMemory {
     this.#rejections = new RejectionLog("refused leases", ports);
   }
 
-  /** @param holder the client that asks for the lease. @param entry its grant, which is about to be proposed. */
-  admits(holder: Holder, entry: Uint8Array): boolean {
+  /**
+   * @param holder the client that asks for the lease. @param entry its grant, which is about to be proposed.
+   * @param spaceFor the number of leases that fit into the database.
+   */
+  admits(holder: Holder, entry: Uint8Array, spaceFor = Infinity): boolean {
     this.#releaseEnded();
-    const { leasesMax = Infinity, heapShareBytes = Infinity, requestTimeoutMs } = this.#limits;
+    const { heapShareBytes = Infinity, requestTimeoutMs } = this.#limits;
+    const leasesMax = Math.min(this.#limits.leasesMax ?? Infinity, spaceFor);
     const { size } = this.#lessor;
     const pressure = this.#ports.memoryGauge?.pressure();
     const hasMemory = pressure === "none" || size * leaseBytes < heapShareBytes / (pressure === undefined ? 1 : 2);
     if (size < leasesMax && hasMemory) return true;
     if (!this.#reserve.acquire(holder, leaseBytes, Math.min(heapShareBytes, leasesMax * leaseBytes))) {
-      const reason = "no memory for more leases: let keys share leases, or raise --memory-limit on all members";
+      const reason =
+        size >= spaceFor
+          ? "no space for more leases beside the quotas: let keys share leases, or raise quota-backend-bytes"
+          : "no memory for more leases: let keys share leases, or raise --memory-limit on all members";
       this.#rejections.add(reason, { client: holder.client.trim() });
       return false;
     }

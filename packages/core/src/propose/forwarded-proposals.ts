@@ -172,6 +172,10 @@ export class ForwardedProposals {
     tracked.isBound = isLeader;
   }
 
+  has(serial: number): boolean {
+    return this.#tracked.get(serial) !== undefined;
+  }
+
   /** @returns false when it was not tracked. */
   delete(serial: number): boolean {
     return this.#tracked.size > 0 && this.#tracked.delete(serial);

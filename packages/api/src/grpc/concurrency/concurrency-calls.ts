@@ -1,6 +1,6 @@
 import type { Clock, Logger } from "@quorate/common";
 import { FairShare } from "@quorate/core/contract";
-import type { Fault } from "@quorate/state-machine";
+import { type Fault, publicErrors } from "@quorate/state-machine";
 import { Code, GrpcServices, LocalCaller, type StreamCall, type UnaryCall } from "@quorate/transport";
 import type { ApiLayer } from "../api-layer.js";
 import { registerKv } from "../kv-service.js";
@@ -113,7 +113,10 @@ export class ConcurrencyCalls {
       .catch((error: unknown) => {
         if (!(error instanceof RejectedError)) throw error;
         // In etcd these services are clients of their own server, and forward its error messages without their codes.
-        if (!call.isOver) call.fail({ code: Code.Unknown, message: error.status.message });
+        const { message } = error.status;
+        // etcd has no quotas, so their refusals need not lose their status.
+        const isQuota = message.startsWith(publicErrors["server/quota-exceeded"].message);
+        if (!call.isOver) call.fail(isQuota ? error.status : { code: Code.Unknown, message });
       })
       .finally(() => {
         this.#waiting--;

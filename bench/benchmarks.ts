@@ -46,6 +46,8 @@ const rows: readonly (readonly [name: string, file: string, measures: string, sh
 
   ["witness", "features/witness.ts", "the cost of a witness while both members are well", "--rounds 1 --seconds 0.1 --idle-seconds 1 --no-goals", ["weed"]],
   ["operator-commands", "features/operator-commands.ts", "the time of the commands that deploy and restore a cluster", "--keys 100 --members 3 --certificates 1"],
+  ["quotas", "features/quotas.ts", "the cost of 1,000 quotas, and of the first quota in a large store", "--rounds 1 --seconds 0.1 --store-mb 5 --no-goals"],
+  ["hostile-tenant", "control-plane/hostile-tenant.ts", "a Kubernetes control plane beside a tenant that floods its quota", "--nodes 1 --seconds 3 --in-flight 4", plane],
   ["front-threads", "features/front-threads.mjs", "the main thread's work with and without front threads", "--rounds 1 --seconds 0.1"],
   ["client-library", "features/client-library.ts", "`@quorate/client` beside the npm package `etcd3`", "--keys 1000 --rounds 1 --seconds 0.05 --no-goals"],
   ["profile", "cpu-profile/main.mjs", "CPU and allocation profiles of the main thread", "--ops put --seconds 0.5"],

@@ -1,0 +1,101 @@
+// pnpm bench hostile-tenant [--seconds 600] [--nodes 50] [--in-flight 100]
+//
+// A Kubernetes control plane shares three members with a tenant that has a quota. Through each member, the tenant keeps
+// --in-flight writes of each kind going: new values of 1 MB, overwrites of 1 MB, and small keys. It deletes its keys
+// every 20 seconds, so that each of the API server's compactions lets it fill the quota again.
+// Needs openssl and Kubernetes' three servers on the PATH. Exits with 1 if a Kubernetes request fails, an alarm is
+// raised, the leader changes, or the tenant exceeds the documented bound.
+import { randomBytes } from "node:crypto";
+import { mkdtempSync, readFileSync, rmSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { setTimeout as sleep } from "node:timers/promises";
+import { parseArgs } from "node:util";
+import { type Client, createClient, rpcs } from "@quorate/client";
+import { makeCertificates, memberBinary, metricTotal } from "@quorate/tests-harness";
+import { Kubelets } from "./kubelets.ts";
+import { startKubernetes, startProbes, startStore } from "./plane.ts";
+
+const given = (fallback: string) => ({ type: "string", default: fallback }) as const;
+const { values } = parseArgs({ options: { seconds: given("600"), nodes: given("50"), "in-flight": given("100") } });
+const mib = 2 ** 20;
+const limits = { bytesLimit: BigInt(200 * mib), keysLimit: 100_000n };
+const prefix = Buffer.from("/app/");
+
+await using cleanup = new AsyncDisposableStack();
+const directory = mkdtempSync(join(tmpdir(), "quorate-hostile-tenant-"));
+cleanup.defer(() => rmSync(directory, { recursive: true, force: true }));
+const files = makeCertificates(directory, { isRsa: true });
+// Three times the sum of the two quotas.
+const flags = [`--quota-backend-bytes=${900 * mib}`];
+const { members, probeUrls } = await startStore(
+  memberBinary(),
+  { members: 3, limits: {} },
+  { directory, cleanup },
+  { flags },
+);
+const api = await startKubernetes(members, { directory, cleanup });
+startProbes(probeUrls, api.failures, cleanup);
+const tls = { ca: readFileSync(files.ca), cert: readFileSync(files.cert), key: readFileSync(files.key) };
+const connect = (endpoints: string): Client => cleanup.use(createClient({ endpoints, tls, timeoutMs: 60_000 }));
+const admin = connect(members[0]?.clientUrl ?? "");
+await admin.call(rpcs.quotaSet, { prefix, ...limits });
+await admin.call(rpcs.quotaSet, { prefix: Buffer.from("/registry/"), bytesLimit: BigInt(100 * mib) });
+const kubelets = cleanup.use(new Kubelets(api));
+await kubelets.start(Number(values.nodes));
+kubelets.churn(3);
+const leaderChangesSeen = () => metricTotal(probeUrls.slice(0, 1), "etcd_server_leader_changes_seen_total");
+const changesBefore = await leaderChangesSeen();
+
+const endMs = performance.now() + 1000 * Number(values.seconds);
+const outcomes = new Map<string, number>();
+const large = randomBytes(1_000_000);
+let keyCount = 0;
+const writes = [
+  () => ({ key: Buffer.from(`/app/large/${keyCount++}`), value: large }),
+  () => ({ key: Buffer.from("/app/overwritten"), value: large }),
+  () => ({ key: Buffer.from(`/app/${keyCount++}`) }),
+];
+async function flood(client: Client, write: (typeof writes)[number]): Promise<void> {
+  while (performance.now() < endMs) {
+    const outcome = await client.call(rpcs.put, write()).then(
+      () => "written",
+      (error: Error) => error.message,
+    );
+    outcomes.set(outcome, (outcomes.get(outcome) ?? 0) + 1);
+  }
+}
+const floods = members.flatMap(({ clientUrl }) =>
+  writes.flatMap((write) => {
+    const client = connect(clientUrl);
+    return Array.from({ length: Number(values["in-flight"]) }, () => flood(client, write));
+  }),
+);
+
+const peak = { usedBytes: 0, fileBytes: 0 };
+for (let second = 1; performance.now() < endMs; second++) {
+  await sleep(1000);
+  const { quotas } = await admin.call(rpcs.quotaList, { prefixes: [prefix] });
+  peak.usedBytes = Math.max(peak.usedBytes, Number(quotas[0]?.usedBytes));
+  peak.fileBytes = Math.max(peak.fileBytes, Number((await admin.call(rpcs.status, {})).dbSize));
+  if (second % 20 === 0) await admin.call(rpcs.deleteRange, { key: prefix, rangeEnd: Buffer.from("/app0") });
+}
+await Promise.all(floods);
+
+const { alarms } = await admin.call(rpcs.alarmList, {});
+const leaderChanges = (await leaderChangesSeen()) - changesBefore;
+const failures = [...api.failures];
+const fullness = peak.usedBytes / Number(limits.bytesLimit);
+for (const [outcome, count] of outcomes) console.log(`tenant: ${count} times: ${outcome}`);
+for (const failure of failures.slice(0, 5)) console.log(`Kubernetes: ${failure}`);
+console.log(
+  `peak: ${(100 * fullness).toFixed(1)}% of the quota, a database of ${Math.round(peak.fileBytes / mib)} MiB`,
+);
+console.log(`${failures.length} failed Kubernetes requests, ${alarms.length} alarms, ${leaderChanges} leader changes`);
+process.exitCode = failures.length + alarms.length + leaderChanges > 0 || fullness > 1 + 2 / 32 ? 1 : 0;
+
+await admin.call(rpcs.quotaSet, { prefix: Buffer.from("/registry/configmaps/"), bytesLimit: 1n });
+await api.call("POST", "/api/v1/namespaces/default/configmaps", { metadata: { name: "refused" } });
+console.log(
+  `\nAt a quota of its own, Kubernetes responds: ${api.failures.findLast((one) => one.includes("configmaps"))}`,
+);

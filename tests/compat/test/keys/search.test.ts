@@ -224,6 +224,7 @@ function linesWritten(message: string): { sure: number; possible: number } {
 
 for (const { name, binary, flags, valueBytesMax } of servers) {
   const isMissing = !isInstalled("openssl") || (binary !== undefined && !isInstalled(binary));
+  // It is skipped on a machine without openssl or etcd.
   describe.skipIf(isMissing)(`${name} (needs openssl)`, () => {
     let store: SecureStore;
     beforeAll(() => {

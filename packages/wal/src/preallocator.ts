@@ -13,7 +13,7 @@ const idleAheadBytes = 4 * busyAheadBytes;
 const zeros = new Uint8Array(sliceBytes);
 /**
  * Linux caches the data of one write call as one folio, and visits all pages of a folio whenever one of them is written
- * or synced. While batches are small, zeros are therefore written one page at a time.
+ * or synced. While batches are small on average, zeros are therefore written one page at a time.
  */
 const pageBytes = 4096;
 /** Smaller batches have no entries and only update the commit index. */
@@ -80,7 +80,7 @@ export class Preallocator {
     if (batchBytes < entryBatchBytesMin) return;
     this.#averageBatchBytes += (Math.min(batchBytes, sliceBytes) - this.#averageBatchBytes) / 16;
     this.#hasLargeBatches = batchBytes > sliceBytes || this.#averageBatchBytes > filledBatchBytesMax;
-    this.#chunkBytes = batchBytes > pageBytes ? 4 * pageBytes : pageBytes;
+    this.#chunkBytes = this.#averageBatchBytes > 2 * pageBytes ? 4 * pageBytes : pageBytes;
   }
 
   /** Where the prepared space of the current segment ends. */

@@ -92,12 +92,13 @@ describe("the calls of Preallocator", () => {
     expect(prepareAll(ahead, 5000)).toBe(1);
     expect(taken()).toEqual(["open a", "write a 5000+4096", "write a 9096+904", "sync a"]);
     expect([ahead.filledUpTo, ahead.isBehind(5000), ahead.isBehind(5001)]).toEqual([10_000, false, true]);
-    ahead.recordBatch(4097);
     expect(prepareAll(ahead, 5001)).toBe(1);
     expect(taken()).toEqual([
       "create /next.tmp",
       "allocate /next.tmp 10000",
-      "write /next.tmp 0+10000",
+      "write /next.tmp 0+4096",
+      "write /next.tmp 4096+4096",
+      "write /next.tmp 8192+1808",
       "sync /next.tmp",
     ]);
     expect([ahead.isBehind(20_000), ahead.hasWork(20_000)]).toEqual([false, false]);
@@ -110,11 +111,13 @@ describe("the calls of Preallocator", () => {
   });
 
   it.each([
-    [4096, "write a 0+4096", 64],
-    [4097, "write a 0+16384", 16],
-  ])("after a batch of %i bytes begin with %s", (batchBytes, first, count) => {
+    [600, 12_000, "write a 0+4096", 64],
+    [8192, 8192, "write a 0+4096", 64],
+    [12_000, 600, "write a 0+16384", 16],
+  ])("after many batches of %i bytes and one of %i begin with %s", (usualBytes, lastBytes, first, count) => {
     const { ahead, taken } = buildRecorded();
-    ahead.recordBatch(batchBytes);
+    for (let batch = 0; batch < 100; batch++) ahead.recordBatch(usualBytes);
+    ahead.recordBatch(lastBytes);
     ahead.prepareSlice(0);
     const writes = taken().filter((call) => call.startsWith("write"));
     expect([writes[0], writes.length]).toEqual([first, count]);

@@ -81,7 +81,7 @@ class WalThread {
     while (!this.#isStopped) {
       // A counter that the appender increments to wake this thread. It is read first, so that no wake-up is missed.
       const { signal } = this.#batches;
-      receive();
+      if (this.#batches.takeHasMessages()) receive();
       if (this.#retry !== undefined) {
         this.#retryAfterPause(log, this.#retry);
         continue;

@@ -69,9 +69,10 @@ export class PendingAppends {
     if (report.syncMs !== undefined) this.#syncs += 1;
     this.#entries += entries;
     this.#bytes += report.bytes;
-    for (const { traced } of completed) traced?.end(report, { appends: count, entries });
+    const counts = { appends: count, entries };
+    for (const { traced } of completed) traced?.end(report, counts);
     // Run the callbacks before recording metrics, to keep latency low.
     for (const pending of completed) pending.done();
-    this.#instruments.recordBatch(report, { appends: count, entries }, completed);
+    this.#instruments.recordBatch(report, counts, completed);
   }
 }

@@ -73,6 +73,8 @@ export class SegmentLog {
   readonly #outcome: BatchOutcome = { bytes: 0, writeMs: 0, syncMs: undefined };
   #segments: Segment[];
   #file: DiskFile;
+  /** The path of the last segment. */
+  #filePath: string;
   #snapshot: WalSnapshot | undefined;
   /** The index of the last snapshot whose record is synced. Only entries up to it may be deleted. */
   #coveredUpTo: number;
@@ -97,12 +99,13 @@ export class SegmentLog {
     this.#metadata = tail.metadata;
     this.#segments = [...tail.segments];
     this.#file = last.file;
+    this.#filePath = this.#path(segmentName(this.#last().sequence, this.#last().firstIndex));
     this.#position = new WritePosition(tail);
     this.#snapshot = tail.snapshot;
     this.#coveredUpTo = tail.snapshot?.index ?? 0;
     this.#preallocator = new Preallocator(options, ports.disk);
-    this.#preallocator.begin(last.file, this.#lastSegmentPath(), last.preallocatedUpTo);
-    this.#fileIdentity = ports.identify?.(this.#lastSegmentPath());
+    this.#preallocator.begin(last.file, this.#filePath, last.preallocatedUpTo);
+    this.#fileIdentity = ports.identify?.(this.#filePath);
   }
 
   /** True while a write waits for free space. */
@@ -173,7 +176,7 @@ export class SegmentLog {
     const nowMs = monotonicMs();
     if (nowMs - this.#pathCheckedMs < pathCheckIntervalMs) return;
     this.#pathCheckedMs = nowMs;
-    if (this.#isRemoved()) this.#stopWithError(removedError(this.#lastSegmentPath()));
+    if (this.#isRemoved()) this.#stopWithError(removedError(this.#filePath));
   }
 
   /** Makes everything written durable. */
@@ -240,7 +243,7 @@ export class SegmentLog {
     try {
       return this.#preallocator.prepareSlice(this.#position.offset);
     } catch (error) {
-      this.#fail("prepare", this.#lastSegmentPath(), error);
+      this.#fail("prepare", this.#filePath, error);
       return false;
     }
   }
@@ -257,7 +260,7 @@ export class SegmentLog {
     const covered = this.#snapshot?.index ?? 0;
     file.sync((failure) => {
       if (failure !== undefined) {
-        this.#fail("sync", this.#lastSegmentPath(), failure);
+        this.#fail("sync", this.#filePath, failure);
         return;
       }
       if (this.#hasFailed) return;
@@ -279,7 +282,7 @@ export class SegmentLog {
   #cut(ready: () => void): void {
     this.sync(() => {
       // Do not create the next segment in a directory that has replaced the log's.
-      if (this.#isRemoved()) return this.#stopWithError(removedError(this.#lastSegmentPath()));
+      if (this.#isRemoved()) return this.#stopWithError(removedError(this.#filePath));
       const segment: Segment = {
         sequence: this.#last().sequence + 1,
         firstIndex: (this.#position.lastIndex + 1) as LogIndex,
@@ -313,6 +316,7 @@ export class SegmentLog {
       if (!this.#syncDirectory("cut", path)) return;
       this.#file.close();
       this.#file = file;
+      this.#filePath = path;
       this.#segments.push(segment);
       this.#preallocator.begin(file, path, this.#position.offset);
       this.#fileIdentity = this.#ports.identify?.(path);
@@ -342,7 +346,7 @@ export class SegmentLog {
     try {
       result = step();
     } catch (error) {
-      if (!isNoSpace(error) || this.#isRemoved()) return this.#fail(operation, path ?? this.#lastSegmentPath(), error);
+      if (!isNoSpace(error) || this.#isRemoved()) return this.#fail(operation, path ?? this.#filePath, error);
       this.#setDiskFull(true);
       this.#ports.waitForSpace(() => this.#retryWhileDiskFull(operation, path, step, next));
       return;
@@ -371,7 +375,7 @@ export class SegmentLog {
 
   #isRemoved(): boolean {
     try {
-      return this.#ports.identify?.(this.#lastSegmentPath()) !== this.#fileIdentity;
+      return this.#ports.identify?.(this.#filePath) !== this.#fileIdentity;
     } catch {
       return false; // A lookup that is denied or fails does not show that the file is gone.
     }
@@ -381,17 +385,12 @@ export class SegmentLog {
     return this.#segments.at(-1) as Segment;
   }
 
-  #lastSegmentPath(): string {
-    const last = this.#last();
-    return this.#path(segmentName(last.sequence, last.firstIndex));
-  }
-
   #path(name: string): string {
     return `${this.#options.directory}/${name}`;
   }
 
   #fail(operation: string, file: string, cause: unknown): void {
-    this.#stopWithError(this.#isRemoved() ? removedError(this.#lastSegmentPath()) : ioError(operation, file, cause));
+    this.#stopWithError(this.#isRemoved() ? removedError(this.#filePath) : ioError(operation, file, cause));
   }
 
   #stopWithError(error: WalError): void {

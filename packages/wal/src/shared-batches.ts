@@ -6,9 +6,10 @@ import type { WalBatch, WalSnapshot } from "./wal.js";
 
 /**
  * Indexes into the shared control array. The WAL thread waits on `signal`. `filling` is the slot that the appender
- * fills, `takeCount` counts the batches taken, and `waiting` counts the threads that wait for `lock`.
+ * fills, `takeCount` counts the batches taken, `waiting` the threads that wait for `lock`, and `messages` the messages
+ * posted to the WAL thread.
  */
-const Word = { signal: 0, lock: 1, filling: 2, takeCount: 3, waiting: 4, slots: 8 } as const;
+const Word = { signal: 0, lock: 1, filling: 2, takeCount: 3, waiting: 4, messages: 5, slots: 8 } as const;
 /**
  * The words of each slot. `generation` counts the buffers allocated for the slot, and `size` is the number of words.
  */
@@ -45,6 +46,9 @@ function unlock(words: Int32Array): void {
   if (Atomics.load(words, Word.waiting) > 0) Atomics.notify(words, Word.lock, 1);
 }
 
+const addBatch = (buffer: BatchBuffer, batch: WalBatch): void => buffer.add(batch);
+const addSnapshot = (buffer: BatchBuffer, snapshot: WalSnapshot): void => buffer.addSnapshot(snapshot);
+
 /**
  * The appender's side of a double buffer in shared memory. The appender fills one slot while the WAL thread writes the
  * other. The WAL thread swaps the slots as soon as its sync ends, without waiting for the appender's event loop.
@@ -68,6 +72,7 @@ export class SharedBatchesProducer {
           const memory = new SharedArrayBuffer(length);
           const generation = Atomics.add(this.#words, slotWord(slot, SlotWord.generation), 1) + 1;
           send({ kind: "memory", slot, generation, memory });
+          Atomics.add(this.#words, Word.messages, 1);
           return new Uint8Array(memory);
         }),
     );
@@ -75,12 +80,12 @@ export class SharedBatchesProducer {
 
   /** Adds to the batch that is being filled. The thread has to be woken for it. @throws what `BatchBuffer.add` throws. */
   add(batch: WalBatch): void {
-    this.#fill((buffer) => buffer.add(batch), batch.mustSync);
+    this.#fill(addBatch, batch, batch.mustSync);
   }
 
   /** Adds the record of a snapshot. The thread has to be woken for it. */
   addSnapshot(snapshot: WalSnapshot): void {
-    this.#fill((buffer) => buffer.addSnapshot(snapshot), true);
+    this.#fill(addSnapshot, snapshot, true);
   }
 
   /**
@@ -102,6 +107,12 @@ export class SharedBatchesProducer {
     }
   }
 
+  /** Wakes the thread for a message that has been posted to it. */
+  wakeForMessage(): void {
+    Atomics.add(this.#words, Word.messages, 1);
+    this.wake();
+  }
+
   /** Wakes the thread. */
   wake(): void {
     this.#isWakeDue = this.#isWakeDeferred;
@@ -110,7 +121,7 @@ export class SharedBatchesProducer {
     Atomics.notify(this.#words, Word.signal);
   }
 
-  #fill(add: (buffer: BatchBuffer) => void, mustSync: boolean): void {
+  #fill<T>(add: (buffer: BatchBuffer, records: T) => void, records: T, mustSync: boolean): void {
     const words = this.#words;
     lockFor(words, Lock.owner);
     try {
@@ -123,7 +134,7 @@ export class SharedBatchesProducer {
         this.#appends[slot] = 0;
         buffer.reset();
       }
-      add(buffer);
+      add(buffer, records);
       const appends = (this.#appends[slot] as number) + 1;
       this.#appends[slot] = appends;
       Atomics.store(words, slotWord(slot, SlotWord.used), buffer.isEmpty ? 0 : buffer.used);
@@ -165,6 +176,7 @@ export class SharedBatchesConsumer {
   readonly #words: Int32Array;
   readonly #memory: { generation: number; bytes: Uint8Array }[] = [];
   #replacedBytes = 0;
+  #messagesSeen = 0;
 
   constructor(control: SharedArrayBuffer) {
     this.#words = new Int32Array(control);
@@ -173,6 +185,13 @@ export class SharedBatchesConsumer {
   /** The wake-up counter. Read it before checking for work and pass it to `wait`, so that no wake-up is lost. */
   get signal(): number {
     return Atomics.load(this.#words, Word.signal);
+  }
+
+  /** Whether a message was posted since the last call. Asking the port instead would cost more for each batch. */
+  takeHasMessages(): boolean {
+    const seen = this.#messagesSeen;
+    this.#messagesSeen = Atomics.load(this.#words, Word.messages);
+    return this.#messagesSeen !== seen;
   }
 
   /** Sleeps until something has changed since `signal` was read. @returns false when the time is over. */

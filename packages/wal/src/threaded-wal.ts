@@ -111,13 +111,13 @@ export class ThreadedWal implements Wal {
     if (!this.#isOpen() || upTo <= this.#releasedUpTo) return;
     this.#releasedUpTo = upTo;
     this.#send({ kind: "release", upTo });
-    this.#batches.wake();
+    this.#batches.wakeForMessage();
   }
 
   retireSegments(): void {
     if (!this.#isOpen()) return;
     this.#send({ kind: "retire" });
-    this.#batches.wake();
+    this.#batches.wakeForMessage();
   }
 
   close(): Promise<void> {
@@ -126,7 +126,7 @@ export class ThreadedWal implements Wal {
     return new Promise((resolve) => {
       this.#closing = resolve;
       this.#send({ kind: "close" });
-      this.#batches.wake();
+      this.#batches.wakeForMessage();
     });
   }
 

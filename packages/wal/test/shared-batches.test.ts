@@ -93,6 +93,19 @@ describe("SharedBatches", () => {
     expect(taker.wait(taker.signal, 0)).toBe(false);
   });
 
+  it("announces each message once, including that of a new buffer, and none for an append that fits", () => {
+    const { owner, taker } = build();
+    expect([taker.takeHasMessages(), taker.takeHasMessages()]).toEqual([true, false]);
+    owner.add({ entries: [buildEntry(1)], mustSync: true });
+    owner.wake();
+    expect(taker.takeHasMessages()).toBe(false);
+    owner.add({ entries: [buildEntry(2, "x".repeat(batchBufferBytes))], mustSync: true });
+    expect(taker.takeHasMessages()).toBe(true);
+    const { signal } = taker;
+    owner.wakeForMessage();
+    expect([taker.takeHasMessages(), taker.takeHasMessages(), taker.signal]).toEqual([true, false, signal + 1]);
+  });
+
   it("keeps what was there when one more would be too much", () => {
     const { owner, taker, receive } = build(2 * batchBufferBytes);
     const large = { ...buildEntry(1), data: new Uint8Array(1.5 * batchBufferBytes).fill(1) };

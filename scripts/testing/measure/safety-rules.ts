@@ -22,10 +22,7 @@ export const safetyRules: readonly SafetyRule[] = [
   {
     rule: "A failed sync is fatal, and is never acknowledged.",
     file: "packages/wal/src/segment-log.ts",
-    breach: [
-      'this.#fail("sync", this.#lastSegmentPath(), failure);',
-      'done(); this.#fail("sync", this.#lastSegmentPath(), failure);',
-    ],
+    breach: ['this.#fail("sync", this.#filePath, failure);', 'done(); this.#fail("sync", this.#filePath, failure);'],
     test: "failures",
   },
   {

@@ -47,8 +47,8 @@ export type MvccOptions = Readonly<{
   /** Buffered changes of this size are flushed at once; fewer wait for `flushDelayMs`. Default 16 MiB. */
   flushBytes?: number;
   /**
-   * How long a change may remain unflushed under continuous writes. Default 2000. After an idle checkpoint interval, a
-   * single change remains unflushed for 100 ms.
+   * How long a change may remain unflushed under continuous writes. Default 2000, or 4000 with a store thread, so that
+   * the periodic checkpoint comes first. After an idle checkpoint interval, a single change remains unflushed for 100 ms.
    */
   flushDelayMs?: number;
   /**

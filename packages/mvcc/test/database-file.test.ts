@@ -45,9 +45,9 @@ describe("the database file by itself", () => {
     await store.close();
   });
 
-  it("is as current under light writes, without a flush for each of them", async () => {
+  it("is as current under light writes, with one flush for each checkpoint", async () => {
     const clock = new ManualClock();
-    const store = mustOpen({ checkpointIntervalMs: 3000 }, buildPorts({ clock }));
+    const store = mustOpen({ checkpointIntervalMs: 3000, flushDelayMs: 4000 }, buildPorts({ clock }));
     let flushes = 0;
     for (let count = 1; count <= 60; count++) {
       put(store, `key${count}`, "1");
@@ -55,7 +55,7 @@ describe("the database file by itself", () => {
       if (store.writeBufferBytes() === 0) flushes++;
       expect(count - store.durable.index).toBeLessThanOrEqual(6);
     }
-    expect(flushes).toBe(20);
+    expect(flushes).toBe(10);
     await store.close();
   });
 

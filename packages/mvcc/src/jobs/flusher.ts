@@ -33,11 +33,6 @@ type Waiter = Readonly<{ index: LogIndex; resolve: () => void; reject: (error: E
 
 /** Changes are flushed once none has arrived for this long, because changes that are flushed together share pages. */
 const quietMs = 100;
-/**
- * Replaces `quietMs` soon after a checkpoint. A steady light load has many pauses, and a flush in each would cost as
- * much as the writes.
- */
-const steadyQuietMs = 2000;
 /** The delay before retrying a checkpoint that a reader of an older snapshot, such as a backup, has blocked. */
 const checkpointRetryMs = 50;
 /** Maintenance is checkpointed in small steps, because the syncs of the Raft WAL wait for the same disk meanwhile. */
@@ -178,8 +173,11 @@ export class Flusher {
 
   #waitForQuiet(longestMs: number): void {
     const { bytes } = this.#writeBuffer;
-    const delayMs = Math.min(this.#periodic.isRecent ? steadyQuietMs : quietMs, longestMs);
-    if (this.#periodic.isRecent) this.#periodic.schedule();
+    // Soon after a checkpoint, changes wait for the flush before the next one. Each further flush would write the same
+    // index pages again, and a steady light load has many pauses.
+    const { isRecent } = this.#periodic;
+    const delayMs = isRecent ? longestMs : Math.min(quietMs, longestMs);
+    if (isRecent) this.#periodic.schedule();
     this.#timer = this.#clock.after(delayMs, () => {
       this.#timer = undefined;
       if (this.#writeBuffer.bytes !== bytes && longestMs > delayMs) return this.#waitForQuiet(longestMs - delayMs);

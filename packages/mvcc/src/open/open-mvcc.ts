@@ -138,7 +138,7 @@ function openStore(
     headBytesMax: options.headBytesMax ?? 64 * mebibyte,
     transactionBytes: options.transactionBytes ?? 2 * mebibyte,
     flushBytes: options.flushBytes ?? 16 * mebibyte,
-    flushDelayMs: options.flushDelayMs ?? 2000,
+    flushDelayMs: options.flushDelayMs ?? (isInline ? 2000 : 4000),
     checkpointBytes: options.checkpointBytes ?? 96 * mebibyte,
     checkpointIntervalMs: options.checkpointIntervalMs ?? (isInline ? undefined : 3000),
     compactionBatchLimit: options.compactionBatchLimit ?? 1000,

@@ -186,7 +186,7 @@ describe("a checkpoint", () => {
   });
 
   it("that is periodic takes what is buffered along, and waits a whole interval after a copy or a failure", () => {
-    const { apply, after, finish, holds, flusher } = build({ checkpointIntervalMs: 3000, flushDelayMs: 9000 });
+    const { apply, after, finish, holds, flusher } = build({ checkpointIntervalMs: 3000, flushDelayMs: 5000 });
     const complete = { isComplete: true };
     apply();
     expect([after(100), finish(), after(0), finish(complete), flusher.durable.index]).toEqual([
@@ -199,7 +199,7 @@ describe("a checkpoint", () => {
     after(1500);
     apply();
     holds.isCopying = true;
-    expect([after(1999), after(1), finish()]).toEqual([undefined, "flush", undefined]);
+    expect([after(4999), after(1), finish()]).toEqual([undefined, "flush", undefined]);
     holds.isCopying = false;
     expect(after(2499)).toBeUndefined();
     apply();

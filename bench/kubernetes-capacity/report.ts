@@ -93,8 +93,13 @@ export function sizeTable(results: Results, nodes: number): string {
   return tableOf(`${nodes} nodes`, Object.keys(results), sides);
 }
 
-/** A run that carried no size has no sample in the table. */
 export function largestTable(results: Results): string {
   const sides = Object.values(results).map((runs) => runs.flatMap((samples) => samples.findLast(isCarried) ?? []));
-  return tableOf(`the largest cluster with a write p99 below ${p99MsMax} ms`, Object.keys(results), sides);
+  const table = tableOf(`the largest cluster with a write p99 below ${p99MsMax} ms`, Object.keys(results), sides);
+  const notes = Object.entries(results).flatMap(([side, runs]) =>
+    runs
+      .filter((samples) => !samples.some(isCarried))
+      .map(() => `${side} carried no size in a run, which the table omits.`),
+  );
+  return [table, ...notes].join("\n\n");
 }

@@ -34,6 +34,8 @@ export function storeSide(
   const start = async (place: Place): Promise<Running> => {
     const environment = { ...(probe && probeEnvironment(place.directory)), ...variables };
     const { members, probeUrls } = await startStore(binary, { members: 3, limits: {} }, place, { flags, environment });
+    // An overloaded member may log errors. The client counts what they cost.
+    for (const member of members) member.explain(/^/);
     for (const member of members) await member.waitForPort(member.clientPort);
     await leadFromFirst(members, place.directory);
     const { ca: cacert, cert, key } = certificatesIn(place.directory);

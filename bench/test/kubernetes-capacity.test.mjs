@@ -32,6 +32,11 @@ it("does not count a size with a failure as carried", async () => {
   assert.match(largestTable({ one: [samples] }), /^\| nodes \| 2,000 \|$/m);
 });
 
+it("says so if no size was carried", async () => {
+  const samples = await searchLargest(2000, async (nodes) => sample(nodes, 999));
+  assert.match(largestTable({ one: [samples] }), /one carried no size/);
+});
+
 it("shows the leader and the followers by time and by write", () => {
   const text = sizeTable({ one: [[sample(1000, 5), sample(2000, 500)]] }, 1000);
   for (const line of [

@@ -86,7 +86,12 @@ func newCluster(connect func(member int) *etcd.Client, isRandom bool) *cluster {
 	c.eventLease = must(c.clients[0]["events"].Grant(limited, 3600)).ID
 	for member := range c.clients {
 		for _, resource := range resources[:3] {
-			go c.watch(c.clients[member][resource], resource)
+			// A watch that an overload has ended begins again, or later sizes would have less to do.
+			go func() {
+				for ; ; time.Sleep(time.Second) {
+					c.watch(c.clients[member][resource], resource)
+				}
+			}()
 		}
 	}
 	return c

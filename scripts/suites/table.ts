@@ -123,6 +123,7 @@ export const packageSkips: NonNullable<Suite["skips"]> = {
   mkfs: /(full-disk|defragmentation)\.test/,
   "loop-mounts": /(full-disk|defragmentation)\.test/,
   "old-etcd": /v2 keys/,
+  namespaces: /needs root/,
 };
 /** Estimates for the test tasks that take more than 20 seconds at their full size. */
 export const packageSeconds: Readonly<Record<string, number>> = {

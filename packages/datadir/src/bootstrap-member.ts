@@ -4,7 +4,7 @@ import { lockDirectory, WalError } from "@quorate/wal";
 import { DatadirError } from "./datadir-error.js";
 import { makeMember } from "./make-member.js";
 import { type NewLog, writeLog } from "./member-directory.js";
-import { directoriesOf } from "./member-files/layout.js";
+import { directoriesOf, stateFiles } from "./member-files/layout.js";
 import { lockFile } from "./member-locks.js";
 import type { MemberTarget } from "./member-target.js";
 import { processUsing } from "./process-using.js";
@@ -25,7 +25,8 @@ export function bootstrapMember(
 }
 
 /**
- * Removes the lock file of a member that has only waited to join, so that its directory counts as empty again.
+ * Removes the lock file and the reserved space of a member that has only waited to join, so that its directory counts
+ * as empty again.
  * @throws DatadirError "datadir/in-use" while a member runs there.
  */
 export async function clearUnusedMember({ dataDir, walDir }: MemberTarget, ports: Ports): Promise<void> {
@@ -38,7 +39,9 @@ export async function clearUnusedMember({ dataDir, walDir }: MemberTarget, ports
   });
   try {
     const names = [snapshots, log].filter(existsSync).flatMap((directory) => readdirSync(directory));
-    if (names.every((name) => name === "lost+found")) rmSync(path);
+    if (names.some((name) => name !== "lost+found")) return;
+    rmSync(`${member}/${stateFiles.spare.name}`, { force: true });
+    rmSync(path);
   } finally {
     lock.release();
   }

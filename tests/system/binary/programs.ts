@@ -144,6 +144,14 @@ test("keys keep their bytes, and both command lines restore a snapshot", { timeo
   }
 });
 
+test("quorateutl issues certificates", { timeout }, async () => {
+  using work = temporaryDirectory();
+  const [utl, cwd] = [link(work.path, "quorateutl"), work.path];
+  await run([utl, "deploy", ".", "m1"], { cwd });
+  const renewed = await run([utl, "certificate", "--renew", "../m1/member"], { cwd: join(cwd, "admin") });
+  assert.match(renewed, /for CN=member, m1, valid until/);
+});
+
 test("signals and the heap are as with the launchers", { timeout }, async (t) => {
   using work = temporaryDirectory();
   const [{ url, flags }, cwd] = [await memberAddresses(), work.path];

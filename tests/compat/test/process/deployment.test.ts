@@ -59,8 +59,10 @@ describe("a deployed cluster", () => {
     // A member that was never bootstrapped waits, and then joins.
     const late = hosts.start("m3");
     await late.printed("quorateutl bootstrap");
-    await hosts.bootstrap("m1", "m2");
-    for (const name of ["m1", "m2"]) hosts.start(name);
+    await hosts.bootstrap("m1");
+    await hosts.start("m1").printed("serving peer traffic");
+    await hosts.bootstrap("m2");
+    hosts.start("m2");
     await late.printed("joined the cluster as a voting member");
     await hosts.eventually("ctl put greeting hello");
     await hosts.serve(all, "greeting", "hello");

@@ -38,9 +38,9 @@ export const certificate = defineCommand({
   short: "Issues or renews certificates for users and members",
   long: `Writes <name>.crt and a new key <name>.key, which only you can read. Run it in the folder admin that "deploy" has written:
 
-  quorateutl certificate app                        for the user app
-  quorateutl certificate browser --no-common-name   for an HTTP client, which logs in with a password
-  quorateutl certificate --renew root ../*/member   for root and all members, with the same names as before
+  quorateutl certificate app                           for the user app
+  quorateutl certificate browser --no-common-name      for an HTTP client, which logs in with a password
+  quorateutl certificate --renew root ../*/member.crt  for root and all members, with the same names as before
 
 Only --renew replaces a file.`,
   flags,

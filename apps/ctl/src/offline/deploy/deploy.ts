@@ -56,7 +56,7 @@ Only you can read the files, and none is overwritten. No host is contacted.`,
       writePrivateFiles(files, context.io);
     });
     if (isNew && members.length % 2 === 0)
-      context.warn(`Warning: ${members.length} members survive no more failures than ${members.length - 1}.`);
+      context.warn("Warning: an even number of members survives no more failures than one member fewer.");
     context.printText((page) => {
       for (const { name, address } of deployment.hosts)
         page.line(`Wrote ${join(directory, name)} for the host ${address}`);

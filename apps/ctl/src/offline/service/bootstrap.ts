@@ -47,7 +47,11 @@ Do not run this command again for a member that has lost its data: just start th
       silentLogger,
     );
     const peers = await withFileFailures(() => findRunningPeers(settings, io));
-    const peer = peers.find(({ members }) => !members.some((one) => one.name === name && !one.clientURLs?.length));
+    const peer = peers.find(({ members }) => {
+      const unstarted = members.filter(({ clientURLs }) => !clientURLs?.length);
+      // A peer that has never had a quorum lists nobody as started.
+      return unstarted.length < members.length && !unstarted.some((one) => one.name === name);
+    });
     if (peer !== undefined) {
       throw new CommandFailure(
         ExitCode.Error,

@@ -9,6 +9,7 @@ import { checkHeld, type HeldLease } from "../lease/held-lease.js";
 import { prefix } from "../span.js";
 import { traced } from "../tracing.js";
 import { acquire } from "./acquire.js";
+import { keepCampaigning } from "./candidacy.js";
 import { type WaitQueuePorts, type QueueKey, WaitQueue } from "./wait-queue.js";
 
 /** The leadership of an election. Disposing of it resigns. */
@@ -31,6 +32,12 @@ export type Leadership = AsyncDisposable & {
   proclaim(value: Bytes, options?: CallOptions): Promise<void>;
   /** Lets the next one lead. @throws ClientError */
   resign(): Promise<void>;
+};
+
+/** The options of `Election.lead`. */
+export type LeadOptions = Pick<CallOptions, "signal"> & {
+  /** How long a leader that has died holds up its successor. Default 15. */
+  readonly ttlSeconds?: number | undefined;
 };
 
 /** An election by name: of all who campaign, one leads at a time. */
@@ -82,6 +89,16 @@ export class Election {
       resign,
       [Symbol.asyncDispose]: resign,
     };
+  }
+
+  /**
+   * Campaigns on a lease of its own, and calls `work` each time that it is elected. `work` must end when the `signal` of
+   * its leadership aborts, which it does after a loss and with `options.signal`. After a loss or an outage, the call
+   * campaigns again. If `work` ends while it leads, the call resigns and passes on its result or error.
+   * @throws ClientError "client/aborted", "client/closed", or a refusal that would recur, such as "etcd/permission-denied".
+   */
+  lead<T>(value: Bytes, work: (leadership: Leadership) => T | Promise<T>, options: LeadOptions = {}): Promise<T> {
+    return keepCampaigning(this.#ports, { election: this, value, work, options });
   }
 
   /** The leader's key and value, or undefined if there is no leader. @throws ClientError */

@@ -86,6 +86,10 @@ export const tasks = {
     await exclusively(shared, "election", leadership.signal);
     await together([leadership.proclaim("two", options), shared.election.leader(options)]).finally(leadership.resign);
   },
+  async lead(shared, { signal }) {
+    const work = (leadership: { signal: AbortSignal }) => exclusively(shared, "election", leadership.signal);
+    await shared.election.lead("three", work, { signal, ttlSeconds: 60 });
+  },
   async observe({ election, simulation }, options) {
     const leaders = election.observe(options);
     await together([collect(leaders), simulation.sleep(300).then(() => leaders.return())]);

@@ -1,15 +1,14 @@
 import { createClient, text } from "../../src/index.js";
 
 await using client = createClient({ endpoints: process.env.ENDPOINTS ?? "http://127.0.0.1:2379" });
-await using lease = await client.leases.hold({ ttlSeconds: 10 });
 const election = client.election("scheduler");
 
-{
-  await using leadership = await election.campaign(lease, "host-a"); // waits until this candidate leads
+// The function runs whenever this candidate is elected. Returning resigns, and after a loss it campaigns again.
+await election.lead("host-a", async (leadership) => {
   leadership.signal.addEventListener("abort", () => console.error("leadership lost: stop the work"));
   // This write commits only while this candidate leads, however late it arrives.
   await client.transact((view) => view.put(client.text, "schedule", "by host-a"), { lock: leadership });
   const leader = await election.leader(); // any client can ask, or follow changes with `observe`
   console.log("leader:", leader && text.decode(leader.value));
-} // leaving the block resigns
+});
 console.log("leader:", await election.leader());

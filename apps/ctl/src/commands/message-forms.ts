@@ -1,7 +1,6 @@
 import type { MessageCodec, ResponseHeader } from "@quorate/proto";
 import { CommandFailure } from "../command-failure.js";
 import { ExitCode } from "../exit-codes.js";
-import { parseUint64, ValueError } from "../cli/go-values.js";
 import type { Forms, PrintOptions } from "../output/forms.js";
 import { messageJson } from "../output/json.js";
 import type { OutputWriter } from "../output/output-writer.js";
@@ -48,21 +47,4 @@ export function fieldsBelowHeader(
 /** A wrong number or shape of arguments. */
 export function badArguments(message: string): CommandFailure {
   return new CommandFailure(ExitCode.BadArguments, message);
-}
-
-/**
- * Reads the id of a member, in hexadecimal.
- * @param formatError builds the error message from Go's parse error.
- * @throws CommandFailure, exit code 128
- */
-export function parseMemberId(
-  text: string,
-  formatError = (reason: string) => `bad member ID arg (${reason}), expecting ID in Hex`,
-): bigint {
-  try {
-    return parseUint64(text, 16);
-  } catch (error) {
-    if (!(error instanceof ValueError)) throw error;
-    throw badArguments(formatError(error.message));
-  }
 }

@@ -4,12 +4,14 @@ import { CommandFailure } from "../command-failure.js";
 import { ExitCode } from "../exit-codes.js";
 import { defineCommand } from "../cli/command.js";
 import type { Session } from "../connection/session.js";
-import { badArguments, messageForms, parseMemberId } from "./message-forms.js";
+import { memberArgumentHelp, resolveMemberId } from "./member/member-argument.js";
+import { badArguments, messageForms } from "./message-forms.js";
 
 export const moveLeader = defineCommand({
   name: "move-leader",
-  usage: "<transferee-member-id>",
+  usage: "<name or memberID>",
   short: "Transfers leadership to another etcd cluster member.",
+  long: `Transfers leadership to another member. ${memberArgumentHelp}`,
   group: "Cluster maintenance commands",
   flags: {
     cluster: {
@@ -21,8 +23,8 @@ export const moveLeader = defineCommand({
   async run(context) {
     const [text = ""] = context.args;
     if (context.args.length !== 1) throw badArguments("move-leader command needs 1 argument");
-    const target = parseMemberId(text, (reason) => reason);
     const given = await context.connect();
+    const target = await resolveMemberId(given, text, context.timeoutMs);
     const { clock } = context.io;
     const deadlineMs = clock.nowMs() + context.timeoutMs;
     const session = context.flags.cluster

@@ -5,6 +5,7 @@ import { ExitCode } from "../../exit-codes.js";
 import type { Forms } from "../../output/forms.js";
 import { sanitizeForTerminal } from "../../output/terminal-text.js";
 import { isOutage } from "../probe-endpoints.js";
+import { findMember } from "./member-argument.js";
 import { observeCluster, pause } from "./observe-cluster.js";
 import { judgeStop, type MemberState, type Verdict } from "./stop-verdict.js";
 
@@ -43,18 +44,6 @@ the links between followers, so move the leadership away from such a member befo
     }
   },
 });
-
-function findMember(members: readonly MemberState[], wanted: string): MemberState {
-  const hex = wanted.toLowerCase().replace(/^0+(?=.)/, "");
-  const [found, ...others] = members.filter(({ id, name }) => name === wanted || id.toString(16) === hex);
-  if (found !== undefined && others.length === 0) return found;
-  const listed = members.map(({ id, name }) => `${name} (${id.toString(16)})`).join(", ");
-  const problem = found === undefined ? "no member has" : "several members have";
-  throw new CommandFailure(
-    ExitCode.BadArguments,
-    sanitizeForTerminal(`${problem} the name or ID "${wanted}"; the members are ${listed}`),
-  );
-}
 
 function formsOf({ id, name }: MemberState, { canStop, reasons }: Verdict): Forms {
   return {

@@ -1,24 +1,20 @@
 import { rpcs } from "@quorate/client";
 import { MemberPromoteResponse, MemberRemoveResponse } from "@quorate/proto";
 import { defineCommand } from "../../cli/command.js";
-import { badArguments, messageForms, parseMemberId } from "../message-forms.js";
+import { messageForms } from "../message-forms.js";
+import { memberArgumentHelp, readMemberArgument, resolveMemberId } from "./member-argument.js";
 import { memberMessage } from "./member-message.js";
-
-/** Parses the member ID, which must be the only argument. @throws CommandFailure, exit code 128 */
-export function readMemberId(args: readonly string[]): bigint {
-  const [text = ""] = args;
-  if (args.length !== 1) throw badArguments("member ID is not provided");
-  return parseMemberId(text);
-}
 
 export const memberRemove = defineCommand({
   name: "remove",
-  usage: "<memberID>",
+  usage: "<name or memberID>",
   short: "Removes a member from the cluster",
+  long: `Removes a member from the cluster. ${memberArgumentHelp}`,
   async run(context) {
     const { timeoutMs } = context;
-    const ID = readMemberId(context.args);
+    const member = readMemberArgument(context.args);
     const session = await context.connect();
+    const ID = await resolveMemberId(session, member, timeoutMs);
     const response = await session.call(rpcs.memberRemove, { ID }, { timeoutMs });
     return {
       simple: (page) => page.line(memberMessage(ID, "removed from", response.header)),
@@ -30,13 +26,15 @@ export const memberRemove = defineCommand({
 
 export const memberPromote = defineCommand({
   name: "promote",
-  usage: "<memberID>",
+  usage: "<name or memberID>",
   short: "Promotes a non-voting member in the cluster",
-  long: "Promotes a learner to a voting member. The learner must have caught up with the leader.",
+  long: `Promotes a learner to a voting member. The learner must have caught up with the leader.
+${memberArgumentHelp}`,
   async run(context) {
     const { timeoutMs } = context;
-    const ID = readMemberId(context.args);
+    const member = readMemberArgument(context.args);
     const session = await context.connect();
+    const ID = await resolveMemberId(session, member, timeoutMs);
     const response = await session.call(rpcs.memberPromote, { ID }, { timeoutMs });
     return {
       simple: (page) => page.line(memberMessage(ID, "promoted in", response.header)),

@@ -10,7 +10,7 @@ import { messageJson } from "../../output/json.js";
 import { Progress } from "../../output/progress.js";
 import { sanitizeForTerminal } from "../../output/terminal-text.js";
 import { repairingEndpoints } from "../repairing-endpoints.js";
-import { readMemberId } from "./remove.js";
+import { memberArgumentHelp, readMemberArgument, resolveMemberId } from "./member-argument.js";
 
 const pollMs = 200;
 /** The command fails if it gets no status of the repair for this long. */
@@ -18,14 +18,16 @@ const noStatusTimeoutMs = 60_000;
 
 export const memberRepair = defineCommand({
   name: "repair",
-  usage: "<memberID>",
+  usage: "<name or memberID>",
   short: "Replaces the database of a member by a copy from another member",
   long: `Replaces the database of a running member by a verified copy from another member, waits until it is back,
-and disarms its CORRUPT alarm. The member keeps its ID and its WAL, and is unavailable meanwhile.`,
+and disarms its CORRUPT alarm. The member keeps its ID and its WAL, and is unavailable meanwhile.
+${memberArgumentHelp}`,
   async run(context) {
     const { timeoutMs, io } = context;
-    const memberId = readMemberId(context.args);
+    const member = readMemberArgument(context.args);
     const session = await context.connect();
+    const memberId = await resolveMemberId(session, member, timeoutMs);
     const before = await session.call(rpcs.repair, { memberId }, { timeoutMs });
     // The member's count of repairs so far. A higher count shows that this repair is over.
     const repairs = integrityOf(before, memberId)?.repairs ?? 0n;

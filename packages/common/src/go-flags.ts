@@ -1,5 +1,8 @@
 /** The flags of a command, as far as their syntax depends on them. */
-export type GoFlagSyntax = Readonly<Record<string, Readonly<{ kind: string; short?: string }>>>;
+export type GoFlagSyntax = Readonly<Record<string, Readonly<{ kind: string; short?: string; optional?: Optional }>>>;
+
+/** The value of a long flag that stands alone, which it does unless the next word matches `takes`. */
+type Optional = Readonly<{ value: string; takes: RegExp }>;
 
 /** One item of a command line. `arg` is how a flag was written; `short` is the rest of a cluster of short flags. */
 export type GoFlagItem =
@@ -29,7 +32,9 @@ export function* scanGoFlags(args: readonly string[], table: GoFlagSyntax): Gene
 function longFlag(arg: string, rest: string[], table: GoFlagSyntax): GoFlagItem {
   const [, name = "", attached] = /^--([^=]*)(?:=(.*))?$/s.exec(arg) ?? [];
   if (!Object.hasOwn(table, name)) return { kind: "unknown", arg, name, short: undefined };
-  const text = attached ?? (table[name]?.kind === "bool" ? "true" : rest.shift());
+  const { kind, optional } = table[name] as GoFlagSyntax[string];
+  const standsAlone = optional !== undefined && (rest[0] === undefined || !optional.takes.test(rest[0]));
+  const text = attached ?? (kind === "bool" ? "true" : standsAlone ? optional.value : rest.shift());
   return text === undefined ? { kind: "no-value", arg, name, short: undefined } : { kind: "flag", name, text };
 }
 

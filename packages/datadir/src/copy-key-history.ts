@@ -1,6 +1,5 @@
 import type { LogIndex, Revision, Term } from "@quorate/common";
-import { DatabaseBuilder, type KeyRange } from "@quorate/mvcc";
-import { latin1SpanOf, spanContains } from "@quorate/mvcc/internal";
+import { DatabaseBuilder } from "@quorate/mvcc";
 import { DatadirError } from "./datadir-error.js";
 import { checkStorageVersion, compactionOf, type EtcdDatabase, parseRecordKey, readMeta } from "./etcd-database.js";
 import { keyTextOf } from "./record-key.js";
@@ -8,19 +7,18 @@ import { keyTextOf } from "./record-key.js";
 const mebibyte = 1024 * 1024;
 
 /**
- * Builds a Quorate database that has only the history of a key range, with the source's revision and compaction.
+ * Builds a Quorate database that has only the history of some keys, with the source's revision and compaction.
  * @param paths `from` is the source's path, for error messages. `to` must not exist.
- * @param options `pause` is awaited after each mebibyte, and can end the work by throwing.
+ * @param options `includes` gets each key as Latin-1. `pause` is awaited after each mebibyte, and can end the work by throwing.
  * @throws DatadirError; MvccError; the system's error. The file is incomplete then.
  */
 export async function copyKeyHistory(
   source: EtcdDatabase,
   paths: Readonly<{ from: string; to: string }>,
-  options: Readonly<{ range: KeyRange; pause(): Promise<void> }>,
+  options: Readonly<{ includes(key: string): boolean; pause(): Promise<void> }>,
 ): Promise<void> {
   const meta = readMeta(source);
   checkStorageVersion(meta, paths.from);
-  const span = latin1SpanOf(options.range);
   const builder = new DatabaseBuilder(paths.to, { cacheBytes: 8 * mebibyte });
   try {
     let [last, bytes] = [1, 0];
@@ -31,7 +29,7 @@ export async function copyKeyHistory(
       }
       last = recordId.main;
       // The copy keeps a sparse selection from holding on to the source's pages. An empty record only raises the revision.
-      if (record.length > 0 && spanContains(span, keyTextOf(record))) {
+      if (record.length > 0 && options.includes(keyTextOf(record))) {
         builder.add({ ...recordId, record: new Uint8Array(record) });
       }
       bytes += record.length;

@@ -1,7 +1,12 @@
 /** The type, default value and help text of a flag. */
 export type FlagSpec = (
   | { readonly kind: "bool"; readonly default?: boolean }
-  | { readonly kind: "string"; readonly default?: string }
+  | {
+      readonly kind: "string";
+      readonly default?: string;
+      /** The flag can stand alone, and then has `value`. It takes the next word only if that matches `takes`. */
+      readonly optional?: { readonly value: string; readonly takes: RegExp };
+    }
   /** 64 bits, decimal, or with 0x, 0o, 0b. */
   | { readonly kind: "int"; readonly default?: bigint }
   /** 64 bits without a sign. */

@@ -58,7 +58,8 @@ export function flagLines(table: FlagTable): string {
     .map((name) => {
       const spec = table[name] as FlagSpec;
       const short = spec.short === undefined ? "    " : `-${spec.short}, `;
-      const kind = spec.kind === "bool" ? "" : ` ${spec.kind}`;
+      const isOptional = spec.kind === "string" && spec.optional !== undefined;
+      const kind = spec.kind === "bool" ? "" : isOptional ? "[=string]" : ` ${spec.kind}`;
       return { left: `  ${short}--${name}${kind}`, right: `${spec.help}${defaultText(spec)}` };
     });
   const width = Math.max(...rows.map((row) => row.left.length));

@@ -205,7 +205,12 @@ describe("diff", () => {
 
 describe("arguments about the past", () => {
   const refused: [string, string][] = [
-    ["log", "log command needs one argument: a key or, with --prefix, what keys begin with"],
+    ["log", "log command needs one key, one or more prefixes with --prefix, or --namespace"],
+    ["log a b", "log command needs one key, one or more prefixes with --prefix, or --namespace"],
+    ["log a --namespace shop", "--namespace cannot be combined with a key or --prefix"],
+    ["log a --etcd-prefix /x", "--etcd-prefix needs --namespace"],
+    ["log --namespace=", 'bad --namespace "", expecting lower-case letters, digits and "-"'],
+    ["log --namespace shop/web", 'bad --namespace "shop/web", expecting lower-case letters, digits and "-"'],
     ["log a --rev=5..3", "bad --rev 5..3: it ends before it begins"],
     ["log a --rev=..", 'bad --rev "..", expecting 5, 5..9, 5.. or ..9'],
     ["log a --rev=x", 'bad --rev "x", expecting a revision, "2h ago" or 2026-12-18T10:00'],

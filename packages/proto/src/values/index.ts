@@ -16,4 +16,4 @@ export {
 export { compactJson, isJson, prettyPrintJson } from "./json-text.js";
 export { readKubernetes } from "./kubernetes.js";
 export { decompress, isCompressed } from "./kubernetes-compression.js";
-export { type Field, readExactFields } from "./protobuf.js";
+export { allBytesOf, bytesOf, type Field, numberOf, readExactFields, readFields } from "./protobuf.js";

@@ -75,7 +75,8 @@ describe("the history of keys", () => {
       "3 changed jobs/1",
       "Compacted at rev",
     ]);
-    const gone = "Error: revision 4 has been compacted away: the oldest one that is left is 6";
+    const gone =
+      "Error: revision 4 has been compacted away: the oldest one that is left is 6; if the cluster has a continuous backup, add --archive";
     for (const words of [
       ["log", "--rev=4.."],
       ["diff", "--from=4"],

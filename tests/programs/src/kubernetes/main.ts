@@ -13,6 +13,7 @@ import { Members } from "./members.js";
 import { checkMoving } from "./moving.js";
 import { checkCustomResource, checkObjects, checkSizes } from "./objects.js";
 import { checkSoak } from "./soak.js";
+import { checkUndo } from "./undo.js";
 import { checkWorkloads } from "./workloads.js";
 
 async function run(directory: string): Promise<void> {
@@ -60,6 +61,7 @@ else {
   const directory = mkdtempSync(join(tmpdir(), "quorate-kubernetes-"));
   try {
     await run(directory);
+    await checkUndo(directory);
     await checkSoak({ minutes: 0, seed: Number(process.env.SEED ?? 1) });
   } finally {
     rmSync(directory, { recursive: true, force: true });

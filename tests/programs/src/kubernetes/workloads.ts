@@ -77,7 +77,7 @@ export function makeNode(name: string): ApiObject {
   return { metadata: { name }, status: { capacity: room, allocatable: room, conditions: [ready] } };
 }
 
-function makeDeployment(replicas: number): ApiObject {
+export function makeDeployment(replicas: number): ApiObject {
   const labels = { app: "web" };
   // No kubelet confirms the end of a pod, so the pods must not wait for one.
   const spec = { terminationGracePeriodSeconds: 0, containers: [{ name: "web", image: "web" }] };

@@ -3,7 +3,7 @@
 import { ClientError, rpcs, type WatchEvent } from "@quorate/client";
 import type { Session } from "../../connection/session.js";
 import type { ProcessIo } from "../../process-io.js";
-import type { KeySelection } from "./key-selection.js";
+import type { SelectedRange } from "./key-selection.js";
 
 /** The maximum number of buffered events. Further events stay in the member's history until they are read. */
 const waitingEventsMax = 1_000;
@@ -27,7 +27,7 @@ export type Change = WatchEvent<Uint8Array, Uint8Array>;
  */
 export async function* readChanges(
   session: Session,
-  { target }: KeySelection,
+  { target }: SelectedRange,
   { first, last }: Revisions,
   { clock }: Pick<ProcessIo, "clock">,
 ): AsyncGenerator<Change, void> {

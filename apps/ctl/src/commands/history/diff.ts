@@ -9,33 +9,33 @@ import { ClusterHistory } from "./cluster-history.js";
 import { readDifferences } from "./differences.js";
 import { parseHistoryPoint } from "./history-point.js";
 import type { KeyHistory, KeyState } from "./key-history.js";
-import { parseKeySelection } from "./key-selection.js";
-import { findBackupReader, requireOutputFormat, type SourceContext, sourceFlags } from "./source.js";
+import { parseKeySelection, selectionFlags } from "./key-selection.js";
+import { openSource, requireOutputFormat, type SourceContext, sourceFlags } from "./source.js";
 import { diffPairs } from "./text-diff.js";
 
 const flags = {
   from: { kind: "string", help: 'base revision, or a time: "2h ago", 2026-12-18T10:00' },
-  prefix: { kind: "bool", help: "all keys that begin with <key>" },
   to: {
     kind: "string",
     help: 'the revision or time to compare it with, or "now" for the running cluster (default: the latest revision)',
   },
+  ...selectionFlags,
   ...sourceFlags,
 } as const satisfies FlagTable;
 
 export const diff = defineCommand({
   name: "diff",
-  usage: "[options] --from=<revision> <key>",
+  usage: "[options] --from=<revision> <key>...",
   short: "Shows the differences between two revisions",
   long: `Shows how a key, or all keys with a prefix, differ between two revisions: text and Kubernetes objects line by line, other values by size and hash,
 and the keys that were created or deleted. With -w json there is one object for each key, with both values.
 
-With --archive or --snapshot, both revisions are read from that backup, and no cluster is needed. --to=now compares the backup with the running
+With --archive or --snapshot, both revisions are read from that backup, and no cluster is needed unless --archive has no URL. --to=now compares the backup with the running
 cluster instead. For a snapshot, --from then defaults to its last revision.`,
   group: "Key-value commands",
   flags,
   async run(context) {
-    const selection = parseKeySelection("diff", context.args, context.flags);
+    const selection = parseKeySelection("diff", context);
     const { flags, io, timeoutMs } = context;
     const endsNow = flags.to === "now";
     if (flags.from === "" && !(endsNow && context.isGiven("snapshot"))) {
@@ -43,8 +43,9 @@ cluster instead. For a snapshot, --from then defaults to its last revision.`,
     }
     const start = flags.from === "" ? undefined : parseHistoryPoint("from", flags.from, io);
     const end = flags.to === "" || endsNow ? undefined : parseHistoryPoint("to", flags.to, io);
-    const readBackup = await findBackupReader(context);
-    const connect = async () => new ClusterHistory(await context.connect(), selection, { timeoutMs, io });
+    const source = await openSource(context, selection);
+    const { readBackup } = source;
+    const connect = async () => new ClusterHistory(await source.connect(), selection, { timeoutMs, io });
     const compare = async (past: KeyHistory, present = past): Promise<undefined> => {
       await printDifferences(context, { from: await past.stateAt(start), to: await present.stateAt(end) });
     };
@@ -52,7 +53,7 @@ cluster instead. For a snapshot, --from then defaults to its last revision.`,
     const cluster = endsNow ? await connect() : undefined;
     requireOutputFormat(context, ["simple", "json"]);
     await cluster?.stateAt(undefined); // An unreachable cluster is reported before the backup is read.
-    return readBackup(context, selection, (backup) => compare(backup, cluster));
+    return readBackup((backup) => compare(backup, cluster));
   },
 });
 

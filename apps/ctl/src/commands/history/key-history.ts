@@ -1,9 +1,10 @@
 // What `log`, `diff` and `restore` read, whether it comes from the running cluster, an archive or a snapshot.
 import type { KeyValue } from "@quorate/proto";
 import type { HistoryPoint } from "./history-point.js";
+import type { KeySelection } from "./key-selection.js";
 import type { Row } from "./log-rows.js";
 
-/** The history of one key or prefix. Its methods throw CommandFailure or ClientError. */
+/** The history of the selected keys. Its methods throw CommandFailure or ClientError. */
 export interface KeyHistory {
   /** The keys at a point, or at the latest revision. Fails if that point is compacted or does not exist yet. */
   stateAt(point: HistoryPoint | undefined): Promise<KeyState>;
@@ -17,8 +18,11 @@ export interface KeyState {
   readonly revision: bigint;
   /** Whether the running cluster serves this state. */
   readonly isLive: boolean;
-  /** Yields the keys in order, without values. Some servers also omit the leases. */
-  keys(): AsyncGenerator<KeyValue, undefined>;
+  /**
+   * Yields the keys in order, without values. Some servers also omit the leases.
+   * @param selection replaces the command's selection. A backup has only keys of that one.
+   */
+  keys(selection?: KeySelection): AsyncGenerator<KeyValue, undefined>;
   /** Yields the complete pair for each key, in order. The keys must exist. */
   read(keys: readonly Uint8Array[]): AsyncGenerator<KeyValue, undefined>;
 }

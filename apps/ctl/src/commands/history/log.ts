@@ -9,35 +9,35 @@ import { authorText, timeText } from "./authors.js";
 import { ClusterHistory } from "./cluster-history.js";
 import { type HistoryPoint, parseHistoryPoint } from "./history-point.js";
 import type { KeyHistory, Log } from "./key-history.js";
-import { parseKeySelection } from "./key-selection.js";
+import { parseKeySelection, selectionFlags } from "./key-selection.js";
 import { type Row, valuePreview } from "./log-rows.js";
-import { findBackupReader, requireOutputFormat, sourceFlags } from "./source.js";
+import { openSource, requireOutputFormat, sourceFlags } from "./source.js";
 
 const limitMax = 100_000n;
 
 const flags = {
   limit: { kind: "int", default: 100n, help: "maximum number of changes to show, newest first" },
-  prefix: { kind: "bool", help: "all keys that begin with <key>" },
   rev: { kind: "string", help: 'only these revisions: 5, 5..9, 5.. or ..9; times as well: "2h ago.."' },
+  ...selectionFlags,
   ...sourceFlags,
 } as const satisfies FlagTable;
 
 export const log = defineCommand({
   name: "log",
-  usage: "[options] <key>",
+  usage: "[options] <key>...",
   short: "Shows the change history of a key or a prefix, newest first",
   long: `Shows the latest changes, newest first and up to --limit: revision, time, author, event type, key, value size and the start of the value.
 If that is not the whole value, it follows a short hash such as #1a2b3c4d.
 From before the last compaction, only the last change of each key that existed then remains.
 
-With --archive or --snapshot, the changes are read from that backup, and no cluster is needed. An archive also has the changes that the cluster has
+With --archive or --snapshot, the changes are read from that backup, and no cluster is needed unless --archive has no URL. An archive also has the changes that the cluster has
 compacted, with their time and user. It is replayed from the newest base backwards until the limit is reached, so --rev can save much time.
 
 The whole value at a revision: get <key> --rev=<revision>`,
   group: "Key-value commands",
   flags,
   async run(context) {
-    const selection = parseKeySelection("log", context.args, context.flags);
+    const selection = parseKeySelection("log", context);
     const points = parseHistoryRange(context.flags.rev, context.io);
     const { limit } = context.flags;
     if (limit < 1n || limit > limitMax)
@@ -54,11 +54,10 @@ The whole value at a revision: get <key> --rev=<revision>`,
       if (hasMore) context.warn(`Older changes are left out, because --limit is ${limit}. Raise it, or pass --rev.`);
       else if (advice !== undefined) context.warn(advice);
     };
-    const readBackup = await findBackupReader(context);
-    if (readBackup === undefined)
-      return show(new ClusterHistory(await context.connect(), selection, { timeoutMs, io }));
+    const { connect, readBackup } = await openSource(context, selection);
+    if (readBackup === undefined) return show(new ClusterHistory(await connect(), selection, { timeoutMs, io }));
     requireOutputFormat(context, ["simple", "json", "table"]);
-    return readBackup(context, selection, show);
+    return readBackup(show);
   },
 });
 

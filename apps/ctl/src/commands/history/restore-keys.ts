@@ -5,7 +5,7 @@ import type { KeyTest } from "./remembered-keys.js";
 import type { States } from "./restore-ending.js";
 import { missingOnlyReason, modifiedAfterwards, modifiedConcurrently, writeFor } from "./restore-plan.js";
 import type { RestoreReport } from "./restore-report.js";
-import type { RestoreWriter } from "./restore-writer.js";
+import type { Writer } from "./restore-writer.js";
 
 /** The cluster when the command began. Reading a backup can take minutes, so the state `from` may be much later. */
 export type Start = { readonly revision: bigint; readonly hadKey: KeyTest };
@@ -14,25 +14,20 @@ type Options = { readonly isMissingOnly: boolean; readonly ignoresKubernetes: bo
 
 type Dependencies = {
   readonly cluster: KeyHistory;
-  readonly writer: RestoreWriter;
+  readonly writer: Writer;
   readonly report: RestoreReport;
   readonly interrupted: AbortSignal;
 };
 
-/**
- * Writes the differences into the cluster, and reports each key.
- * @returns whether either state has a selected key.
- */
+/** Writes the differences into the cluster, and reports each key. */
 export async function writeDifferences(
   states: States & { readonly start: Start },
   options: Options,
   { writer, report, interrupted }: Dependencies,
-): Promise<boolean> {
+): Promise<void> {
   const { start } = states;
-  let hasKeys = false;
   const ignores = (): boolean => {
     interrupted.throwIfAborted();
-    hasKeys = true;
     return false;
   };
   for await (const difference of readDifferences(states, { ignores })) {
@@ -46,7 +41,6 @@ export async function writeDifferences(
     else await writer.add(write);
   }
   await writer.finish();
-  return hasKeys;
 }
 
 /** Reports the keys that others have written, created or deleted since the restore has compared or written them. */

@@ -25,9 +25,16 @@ type WriterDependencies = {
   readonly interrupted: AbortSignal;
 };
 
-/** Batches the writes of a restore into transactions, and reports the outcome for each key. */
-export class RestoreWriter {
+/** Takes the writes of a restore. They are all done and reported when `finish` returns. */
+export interface Writer {
   /** The revisions that the restore has created. */
+  readonly revisions: ReadonlySet<bigint>;
+  add(write: ConditionalWrite): Promise<void>;
+  finish(): Promise<void>;
+}
+
+/** Batches the writes of a restore into transactions, and reports the outcome for each key. */
+export class RestoreWriter implements Writer {
   readonly revisions = new Set<bigint>();
   readonly #options: WriterOptions;
   readonly #dependencies: WriterDependencies;

@@ -1,19 +1,21 @@
 import { CommandFailure } from "../../command-failure.js";
 import type { Session } from "../../connection/session.js";
 import { ExitCode } from "../../exit-codes.js";
+import { argumentBytes } from "../../cli/argument-bytes.js";
 import { type CommandContext, defineCommand } from "../../cli/command.js";
 import type { FlagTable } from "../../cli/flag-table.js";
+import { pause } from "../member/observe-cluster.js";
 import { badArguments } from "../message-forms.js";
 import { ClusterHistory } from "./cluster-history.js";
 import { type HistoryPoint, parseHistoryPoint } from "./history-point.js";
-import { type KeySelection, parseKeySelection } from "./key-selection.js";
+import { type KeySelection, parseKeySelection, selectionFlags, selectPrefixes } from "./key-selection.js";
 import { LiveLeases } from "./live-leases.js";
-import { rememberKeys } from "./remembered-keys.js";
+import { latin1, rememberKeys } from "./remembered-keys.js";
 import { Interrupts, skippedFailure, type States, stoppedFailure } from "./restore-ending.js";
 import { reportLaterChanges, type Start, writeDifferences } from "./restore-keys.js";
 import { RestoreReport } from "./restore-report.js";
-import { RestoreWriter } from "./restore-writer.js";
-import { type BackupReader, findBackupReader, requireOutputFormat, sourceFlags } from "./source.js";
+import { RestoreWriter, type Writer } from "./restore-writer.js";
+import { openSource, requireOutputFormat, type Source, sourceFlags } from "./source.js";
 
 const flags = {
   "dry-run": { kind: "bool", help: "show the changes without applying them" },
@@ -25,15 +27,15 @@ const flags = {
     help: "maximum operations per transaction, as configured on the members",
   },
   "missing-only": { kind: "bool", help: "only recreate keys that do not exist now; overwrite and delete nothing" },
-  prefix: { kind: "bool", help: "all keys that begin with <key>" },
   rev: { kind: "string", help: 'the revision to go back to, or a time: "2h ago", 2026-12-18T10:00' },
+  ...selectionFlags,
   ...sourceFlags,
 } as const satisfies FlagTable;
 
 export const restore = defineCommand({
   name: "restore",
-  usage: "[options] --rev=<revision> <key>",
-  short: "Restores a key or a prefix to its state at a revision",
+  usage: "[options] --rev=<revision> <key>...",
+  short: "Restores a key, prefixes or a Kubernetes namespace to the state at a revision",
   long: `Writes the values that keys had at a revision, and deletes the keys that did not exist then. Unchanged keys are not written.
 
 With --archive or --snapshot, the values are read from that backup and written into the running cluster. For a snapshot, --rev defaults to its last
@@ -44,15 +46,16 @@ reported, and so is one whose lease has expired or that is too large for a trans
 services: without --include-leased they are not deleted, created, attached or detached. If a key is skipped, the exit code is 1.
 
 With exit code 0, every key has the requested state or is listed as "left": because of --missing-only, or because it was modified after the restore had
-passed it. Any other end says on standard error how to continue. It is an error if no key matches, neither at the revision nor now.
+passed it. Any other end says on standard error how to continue. It is an error if no key matches one of the arguments, neither at the revision nor now.
 
-Each Kubernetes object gets its own transaction, because Kubernetes' watches rely on one revision for each change. Controllers act on each object as it
-appears: stop them before you restore objects that depend on each other. Objects are recognized by the prefix /registry/ or by their encoding.`,
+Each Kubernetes object gets its own transaction, because Kubernetes' watches rely on one revision for each change. Objects are recognized by the
+prefix /registry/ or by their encoding. With --namespace, owners are written before their dependents and the Namespace last, so controllers can keep
+running if the namespace is gone. Otherwise stop them before you restore objects that depend on each other.`,
   group: "Key-value commands",
   flags,
   async run(context) {
     const { io } = context;
-    const selection = parseKeySelection("restore", context.args, context.flags);
+    const selection = parseKeySelection("restore", context);
     const takesWholeSnapshot = context.isGiven("snapshot") && !context.isGiven("rev");
     if (context.flags.rev === "" && !takesWholeSnapshot) {
       throw badArguments("restore command needs --rev, the revision to go back to");
@@ -63,9 +66,9 @@ appears: stop them before you restore objects that depend on each other. Objects
     }
     const operationsMax = Number(context.flags["max-txn-ops"]);
     if (operationsMax < 2) throw badArguments(`bad --max-txn-ops ${operationsMax}, expecting 2 or more`);
-    const readBackup = await findBackupReader(context);
+    const source = await openSource(context, selection);
     const interrupts = new Interrupts(io);
-    await new Restore(context, { selection, point, readBackup }, interrupts).run().finally(interrupts.stop);
+    await new Restore(context, { selection, point, source }, interrupts).run().finally(interrupts.stop);
   },
 });
 
@@ -73,7 +76,7 @@ type Request = {
   readonly selection: KeySelection;
   /** Undefined for the last revision of a snapshot. */
   readonly point: HistoryPoint | undefined;
-  readonly readBackup: BackupReader | undefined;
+  readonly source: Source;
 };
 
 /** One run of the command, from its connection to its last words. */
@@ -112,9 +115,10 @@ class Restore {
 
   async #readAndWrite(): Promise<void> {
     const context = this.#context;
-    const { selection, point, readBackup } = this.#request;
+    const { selection, point, source } = this.#request;
+    const { connect, readBackup } = source;
     const read = <T>(work: Promise<T>) => this.#interrupts.until("first", work);
-    const session = await read(context.connect());
+    const session = await read(connect());
     requireOutputFormat(context, ["simple", "json"]);
     const cluster = new ClusterHistory(session, selection, { timeoutMs: context.timeoutMs, io: context.io });
     // The first signal lets a transaction end, so that its outcome is known.
@@ -126,7 +130,7 @@ class Restore {
       return write({ from: first, to }, { revision: first.revision, hadKey: () => false });
     }
     const start = { revision: first.revision, hadKey: await read(rememberKeys(first)) };
-    return readBackup(context, selection, async (backup) => {
+    return readBackup(async (backup) => {
       // The cluster is read again, because it may compact while the backup is read.
       const [to, from] = [await backup.stateAt(point), await read(cluster.stateAt(undefined))];
       return write({ from, to }, start);
@@ -139,19 +143,44 @@ class Restore {
     start: Start,
   ): Promise<void> {
     this.#states = states;
-    const { flags, timeoutMs, args } = this.#context;
+    const { flags, timeoutMs } = this.#context;
     const { "dry-run": isDryRun, "include-leased": includesLeased } = flags;
     const [report, interrupted] = [this.#report, this.#interrupts.first];
-    const writer = new RestoreWriter(
+    let writer: Writer = new RestoreWriter(
       { operationsMax: Number(flags["max-txn-ops"]), isDryRun, includesLeased, timeoutMs },
       { session, leases: new LiveLeases(session, timeoutMs), report, interrupted },
     );
+    const { namespace } = this.#request.selection;
+    if (namespace === undefined) await this.#requireKeys(states);
+    else {
+      // Imported lazily, because it loads the decoders of Kubernetes' objects.
+      const { NamespaceWriter } = await import("./namespace/namespace-writer.js");
+      writer = await NamespaceWriter.open(namespace, states, {
+        writer,
+        report,
+        pause: async (ms) => (isDryRun ? undefined : pause(this.#context, ms)),
+        warn: (line) => this.#context.warn(line),
+      });
+    }
     const options = { isMissingOnly: flags["missing-only"], ignoresKubernetes: flags["ignore-kubernetes"] };
     const dependencies = { cluster, writer, report, interrupted };
-    if (!(await writeDifferences({ ...states, start }, options, dependencies))) {
-      const missing = `no key ${flags.prefix ? "begins with" : "is named"} ${JSON.stringify(args[0])}`;
-      throw new CommandFailure(ExitCode.Error, `${missing}, neither at revision ${states.to.revision} nor now`);
-    }
+    await writeDifferences({ ...states, start }, options, dependencies);
     if (!isDryRun) await reportLaterChanges(states, options, dependencies);
   }
+
+  /** Fails before any write if a key or a prefix matches nothing, as it is then probably mistyped. */
+  async #requireKeys({ from, to }: States): Promise<void> {
+    const { args, flags } = this.#context;
+    for (const text of args) {
+      const selection = flags.prefix ? selectPrefixes([latin1(argumentBytes(text))]) : this.#request.selection;
+      if ((await hasAny(to.keys(selection))) || (await hasAny(from.keys(selection)))) continue;
+      const missing = `no key ${flags.prefix ? "begins with" : "is named"} ${JSON.stringify(text)}`;
+      throw new CommandFailure(ExitCode.Error, `${missing}, neither at revision ${to.revision} nor now`);
+    }
+  }
+}
+
+async function hasAny(items: AsyncIterable<unknown>): Promise<boolean> {
+  for await (const _item of items) return true;
+  return false;
 }

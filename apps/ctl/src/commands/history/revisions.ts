@@ -14,7 +14,7 @@ export async function newestRevision(
   selection: KeySelection,
   { revision, timeoutMs }: { readonly revision: bigint | undefined; readonly timeoutMs: number },
 ): Promise<bigint> {
-  const request = { key: selection.range.key, limit: 1n, keysOnly: true };
+  const request = { key: selection.ranges[0].range.key, limit: 1n, keysOnly: true };
   const newest = (await session.call(rpcs.range, request, { timeoutMs })).header?.revision ?? 0n;
   if (revision === undefined) return newest;
   if (revision > newest) throw futureFailure(revision, newest, "current");
@@ -22,7 +22,7 @@ export async function newestRevision(
     await session.client.call(rpcs.range, { ...request, revision }, { timeoutMs });
   } catch (error) {
     if (!(error instanceof ClientError) || error.code !== "etcd/compacted") throw error;
-    throw compactedFailure(revision, await oldestRevision(session, selection));
+    throw withArchiveAdvice(compactedFailure(revision, await oldestRevision(session, selection)));
   }
   return newest;
 }
@@ -39,11 +39,17 @@ export function compactedFailure(revision: bigint, oldest: bigint | undefined): 
   return new CommandFailure(ExitCode.Error, `revision ${revision} has been compacted away${left}`);
 }
 
+/** Adds to the error for a revision that the running cluster has compacted where else to look. */
+export function withArchiveAdvice({ exitCode, message }: CommandFailure): CommandFailure {
+  return new CommandFailure(exitCode, `${message}; if the cluster has a continuous backup, add --archive`);
+}
+
 /**
  * Finds the compaction revision by watching from revision 1, because only a watch error reports it. Call it only if the
  * history has been compacted.
  */
-async function oldestRevision(session: Session, { target }: KeySelection): Promise<bigint | undefined> {
+async function oldestRevision(session: Session, { ranges }: KeySelection): Promise<bigint | undefined> {
+  const [{ target }] = ranges;
   const options = { startRevision: 1n, timeoutMs: session.fallbackTimeoutMs };
   try {
     for await (const _batch of session.client.bytes.watch(target, options).batches()) break;

@@ -16,10 +16,10 @@ import { readSnapshot } from "./snapshot-history.js";
 import type { Workspace } from "./workspace.js";
 
 /** The temporary files hold the cluster's data without encryption, so they are removed after every ending signal. */
-export const readBackup: BackupReader = async (context, selection, work) => {
+export const readBackup: BackupReader = async (context, { selection, archiveUrl }, work) => {
   const { flags, io } = context;
   // A cluster rejects this too.
-  if (selection.range.key.length === 0) throw badArguments("the key is empty: pass --prefix to select all keys");
+  if (selection.cover.key.length === 0) throw badArguments("the key is empty: pass --prefix to select all keys");
   const interrupt = new AbortController();
   const { signal } = interrupt;
   const progress = new Progress(io);
@@ -41,12 +41,12 @@ export const readBackup: BackupReader = async (context, selection, work) => {
         signal.throwIfAborted();
       },
     };
-    if (flags.archive === "") {
+    if (archiveUrl === undefined) {
       // Both phases together limit the garbage that V8 keeps, of which a snapshot leaves as much as an archive.
       for (const phase of ["listing", "replaying"] as const) io.tuneForArchive?.(phase);
       return await work(await readSnapshot(flags.snapshot, workspace));
     }
-    const archive = archiveAt(flags.archive, context, { signal });
+    const archive = archiveAt(archiveUrl, context, { signal });
     cleanups.push(() => archive.store.close?.());
     const catalog = await listArchive(archive);
     io.tuneForArchive?.("replaying");

@@ -1,7 +1,6 @@
 import { join } from "node:path";
 import { openDatabaseFile } from "@quorate/datadir";
 import { checkIntegrity, copyKeyHistory, readablePath } from "@quorate/datadir/internal";
-import { keyRangeFromWire } from "@quorate/mvcc/internal";
 import { type HistoryPoint, timeLookupFailure } from "../../commands/history/history-point.js";
 import type { KeyHistory } from "../../commands/history/key-history.js";
 import { openTemporary } from "./stored-history.js";
@@ -14,10 +13,10 @@ export async function readSnapshot(path: string, workspace: Workspace): Promise<
   const readable = readablePath(path, workspace.newDirectory);
   checkIntegrity(path, readable);
   const copy = join(workspace.newDirectory(), "db");
-  const range = keyRangeFromWire(selection.range.key, selection.range.rangeEnd);
+  const options = { includes: selection.includes, pause: workspace.throwIfInterrupted };
   const database = openDatabaseFile(readable);
   try {
-    await copyKeyHistory(database, { from: path, to: copy }, { range, pause: workspace.throwIfInterrupted });
+    await copyKeyHistory(database, { from: path, to: copy }, options);
   } finally {
     database.close();
     progress.end();

@@ -1,11 +1,14 @@
 import { rmSync } from "node:fs";
 import { dirname } from "node:path";
-import { awaitSteps, type Revision } from "@quorate/common";
+import type { Revision } from "@quorate/common";
 import { type Change, type KeyRange, type Mvcc, openMvcc } from "@quorate/mvcc";
-import { keyRangeFromWire, latin1SpanOf, spanContains } from "@quorate/mvcc/internal";
+import { keyRangeFromWire } from "@quorate/mvcc/internal";
 import { KeyValue } from "@quorate/proto";
 import type { KeyState, Log, LogQuery } from "../../commands/history/key-history.js";
+import type { KeySelection } from "../../commands/history/key-selection.js";
 import { RecentChanges, type Row, rowOfDeletion, rowOfPut } from "../../commands/history/log-rows.js";
+import { newestKeys } from "../../commands/history/newest-keys.js";
+import { latin1 } from "../../commands/history/remembered-keys.js";
 import { compactedFailure, futureFailure } from "../../commands/history/revisions.js";
 import type { Workspace } from "./workspace.js";
 
@@ -23,7 +26,7 @@ export class StoredHistory {
   readonly #range: KeyRange;
 
   constructor(store: Mvcc, workspace: Workspace) {
-    const { key, rangeEnd } = workspace.selection.range;
+    const { key, rangeEnd } = workspace.selection.cover;
     this.#store = store;
     this.#workspace = workspace;
     this.#range = keyRangeFromWire(key, rangeEnd);
@@ -42,7 +45,8 @@ export class StoredHistory {
   stateAt(revision: bigint): KeyState {
     this.#requireRevision(revision);
     const at = asRevision(revision);
-    return { revision, isLive: false, keys: () => this.#keysAt(at), read: (keys) => this.#pairsAt(keys, at) };
+    const keys = (selection = this.#workspace.selection) => this.#keysAt(at, selection);
+    return { revision, isLive: false, keys, read: (keys) => this.#pairsAt(keys, at) };
   }
 
   /** Gives the same log as a running cluster with this database, without authors. @throws CommandFailure */
@@ -64,6 +68,7 @@ export class StoredHistory {
     const takeAll = async (changes: readonly Change[]): Promise<void> => {
       for (const { kind, key, revision, record } of changes) {
         if (revision > revisions.last) return;
+        if (!this.#workspace.selection.includes(latin1(key))) continue;
         take(kind === "delete" ? rowOfDeletion(key, BigInt(revision)) : await rowOfPut(key, KeyValue.decode(record)));
       }
     };
@@ -77,7 +82,6 @@ export class StoredHistory {
 
   /** Reads a revision in parts, because one request can delete any number of keys. */
   async #readLargeRevision(revision: Revision, take: (changes: readonly Change[]) => Promise<void>): Promise<void> {
-    const span = latin1SpanOf(this.#range);
     const reader = this.#store.openRevision(revision);
     try {
       for (let nextRowId = 0, isDone = false; !isDone;) {
@@ -86,7 +90,7 @@ export class StoredHistory {
         isDone = true;
         for (const change of reader.changes(nextRowId, Number.POSITIVE_INFINITY)) {
           nextRowId = change.rowId + 1;
-          if (spanContains(span, change.keyLatin1)) {
+          if (this.#workspace.selection.includes(change.keyLatin1)) {
             part.push(change);
             bytes += change.record.length;
           }
@@ -107,19 +111,23 @@ export class StoredHistory {
   }
 
   /** Does not use `openRange`, which ignores `keysOnly` and cannot pause among keys that did not exist yet. */
-  async *#keysAt(revision: Revision): AsyncGenerator<KeyValue, undefined> {
+  async *#keysAt(revision: Revision, selection: KeySelection): AsyncGenerator<KeyValue, undefined> {
     const snapshot = this.#store.openSnapshot({ oldest: revision });
     try {
-      const found: KeyValue[] = [];
-      const steps = snapshot.range({ range: this.#range, revision, keysOnly: true }, (records) => {
-        for (const record of records) found.push(KeyValue.decode(record));
-      });
-      for (;;) {
-        const { done } = steps.next();
-        yield* found.splice(0);
-        if (done === true) return undefined;
-        await this.#workspace.throwIfInterrupted();
+      for (const { range: wire } of selection.ranges) {
+        const found: KeyValue[] = [];
+        const range = keyRangeFromWire(wire.key, wire.rangeEnd);
+        const steps = snapshot.range({ range, revision, keysOnly: true }, (records) => {
+          for (const record of records) found.push(KeyValue.decode(record));
+        });
+        for (;;) {
+          const { done } = steps.next();
+          yield* found.splice(0).filter(({ key }) => selection.namespace?.includes(latin1(key)) ?? true);
+          if (done === true) break;
+          await this.#workspace.throwIfInterrupted();
+        }
       }
+      return undefined;
     } finally {
       snapshot.close();
     }
@@ -140,13 +148,7 @@ export class StoredHistory {
 
   /** Reads the last change of each key that existed at the compaction revision, newest first. */
   async #lastChanges(revision: Revision, limit: number): Promise<Row[]> {
-    const keys: Uint8Array[] = [];
-    const sort = { order: "descend", target: "mod" } as const;
-    const snapshot = this.#store.openSnapshot({ oldest: revision });
-    const steps = snapshot.range({ range: this.#range, revision, limit, sort, keysOnly: true }, (records) => {
-      for (const record of records) keys.push(Uint8Array.from(KeyValue.decode(record).key));
-    });
-    await awaitSteps(steps).finally(() => snapshot.close());
+    const keys = await newestKeys(this.#keysAt(revision, this.#workspace.selection), limit);
     const rows: Row[] = [];
     for await (const pair of this.#pairsAt(keys, revision)) rows.push(await rowOfPut(pair.key, pair));
     return rows;

@@ -72,7 +72,7 @@ function cborSummary(value: ByteString): string | undefined {
   });
 }
 
-async function uncompressed(value: ByteString): Promise<ByteString> {
+export async function uncompressed(value: ByteString): Promise<ByteString> {
   return (isCompressed(value) ? await decompress(value) : undefined) ?? value;
 }
 

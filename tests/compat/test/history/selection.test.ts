@@ -21,7 +21,9 @@ beforeAll(async () => {
   member = await MemberProcess.launch({ flags: work.memberFlags });
   await work.firstBase(member);
   await using client = createClient({ endpoints: member.clientUrl, timeoutMs: 60_000 });
-  await Promise.all(others.map((key) => client.text.put(key, "{}")));
+  for (let at = 0; at < others.length; at += 100) {
+    await client.txn({ success: others.slice(at, at + 100).map((key) => client.text.op.put(key, "{}")) });
+  }
   for (const key of [...prefixes.keys, ...namespace.keys]) good = (await client.text.put(key, "{}")).header.revision;
   await client.text.delete(prefix(""));
   await work.output(member, "snapshot", "save", snapshot);

@@ -11,7 +11,7 @@ export class Controllers implements AsyncDisposable {
     this.#programs = programs;
   }
 
-  static async launch(identity: Identity, server: ApiServer): Promise<Controllers> {
+  static async launch(identity: Identity, server: ApiServer, flags: readonly string[] = []): Promise<Controllers> {
     const directory = mkdtempSync(join(identity.directory, "controllers-"));
     const kubeconfig = join(directory, "kubeconfig");
     writeFileSync(kubeconfig, makeKubeconfig(identity, server.url));
@@ -21,6 +21,7 @@ export class Controllers implements AsyncDisposable {
       `--secure-port=${await findFreePort()}`,
       `--tls-cert-file=${identity.certificates.cert}`,
       `--tls-private-key-file=${identity.certificates.key}`,
+      ...flags,
     ];
     const keys = [
       `--service-account-private-key-file=${identity.directory}/accounts.key`,

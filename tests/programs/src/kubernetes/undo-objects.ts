@@ -30,7 +30,8 @@ export async function createShops(api: ApiClient): Promise<void> {
       spec: { group: "example.com", scope, names: { plural, kind }, versions },
     });
   }
-  await create("/api/v1/nodes", makeNode("shop"));
+  // It has no kubelet, so its pods would be evicted after a while.
+  await create("/api/v1/nodes", { ...makeNode("shop"), spec: { unschedulable: true } });
   await custom("shop", "Stall", { name: "shop" });
   for (const name of ["shop", "shop-2"]) {
     const core = `/api/v1/namespaces/${name}`;

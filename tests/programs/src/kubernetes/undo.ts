@@ -59,8 +59,10 @@ async function withControlPlane(
     const identity = makeIdentity(directory, makeCertificates(directory));
     const offline = ["--advertise-address=127.0.0.1", "--endpoint-reconciler-type=none"];
     await using server = await ApiServer.launch(identity, { urls }, [...offline, ...flags]);
-    await using _controllers = await Controllers.launch(identity, server);
+    // On a busy machine they would lose their election, and exit.
+    await using _controllers = await Controllers.launch(identity, server, ["--leader-elect=false"]);
     await createShops(server.client);
+    await untilOrphanIsCollected(server.client);
     const shop = ["--namespace", "shop", ...(root === "/registry" ? [] : [`--etcd-prefix=${root.slice(1)}`])];
     await work({ api: server.client, ctl, root, shop });
   } finally {
@@ -160,11 +162,13 @@ async function requireAddressesToStayUnique(scene: Scene): Promise<void> {
   }
 }
 
-/** Shows that the garbage collector is running, and has had its turn since the restore. */
+/** Shows that the garbage collector knows the custom resources, and has had its turn since the last change. */
 async function untilOrphanIsCollected(api: ApiClient): Promise<void> {
-  const path = "/api/v1/namespaces/shop-2/configmaps";
+  const path = "/apis/example.com/v1/namespaces/shop-2/boats";
   const ownerReferences = [{ apiVersion: "v1", kind: "ConfigMap", name: "absent", uid: crypto.randomUUID() }];
-  await api.ask("POST", path, { body: { metadata: { name: "orphan", ownerReferences } } });
+  await api.ask("POST", path, {
+    body: { apiVersion: "example.com/v1", kind: "Boat", metadata: { name: "orphan", ownerReferences } },
+  });
   await untilGone(api, `${path}/orphan`);
 }
 

@@ -50,6 +50,7 @@ const rows: readonly (readonly [name: string, file: string, measures: string, sh
   ["hostile-tenant", "control-plane/hostile-tenant.ts", "a Kubernetes control plane beside a tenant that floods its quota", "--nodes 1 --seconds 3 --in-flight 4", plane],
   ["front-threads", "features/front-threads.mjs", "the main thread's work with and without front threads", "--rounds 1 --seconds 0.1"],
   ["client-library", "features/client-library.ts", "`@quorate/client` beside the npm package `etcd3`", "--keys 1000 --rounds 1 --seconds 0.05 --no-goals"],
+  ["undo", "features/undo.ts", "`log`, `diff` and `restore` of a namespace from a small and a large archive", "--objects 200"],
   ["profile", "cpu-profile/main.mjs", "CPU and allocation profiles of the main thread", "--ops put --seconds 0.5"],
 ];
 

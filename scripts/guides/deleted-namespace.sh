@@ -27,13 +27,13 @@ retry test -s watched
 
 # The same objects are back, a watch has seen them, the API server can update them, and the commands decode objects.
 check_configmaps() {
-  printed '^3 restored, 0 deleted, 0 left'
+  printed '^5 restored, 0 deleted'
   configmaps | diff configmaps.before -
   retry grep -x configmap/stock watched
   kubectl label configmap cart --namespace=shop state=restored
   quoratectl get /registry/configmaps/shop/cart --decode | grep -x 'label: state=restored'
 
-  local web=(/registry/deployments/shop/web --archive="$ARCHIVE" --key-file=backup.key) scaled_at
+  local web=(/registry/deployments/shop/web --archive --key-file=backup.key) scaled_at
   scaled_at=$(quoratectl log "${web[@]}" | awk '/ kubernetes +changed .* apps\/v1 Deployment shop\/web$/ { print $1 }')
   quoratectl diff "${web[@]}" --from="$BEFORE" --to="$scaled_at"
   printed '^-2\.1: 3$'

@@ -48,6 +48,7 @@ describe("the order of a restore", () => {
   const plain = (name: string, ...owners: string[]): OrderedObject => ({
     resource: "example.com/boats",
     name,
+    createRevision: 9n,
     facts: {
       uid: `uid of ${name}`,
       owners: owners.map((owner) => ({ kind: "Deployment", name: owner, uid: `uid of ${owner}` })),
@@ -55,7 +56,12 @@ describe("the order of a restore", () => {
       allocations: [],
     },
   });
-  const encrypted = (resource: string, name: string): OrderedObject => ({ resource, name, facts: undefined });
+  const encrypted = (resource: string, name: string, createRevision: bigint): OrderedObject => ({
+    resource,
+    name,
+    createRevision,
+    facts: undefined,
+  });
   const order = (...objects: OrderedObject[]) =>
     stagesOf(objects).map((stage) => stage.map(({ object }) => object.name).join());
 
@@ -67,9 +73,10 @@ describe("the order of a restore", () => {
     expect(order(plain("a", "b"), plain("b", "a"), plain("c", "c")).join().split(",").sort()).toEqual(["a", "b", "c"]);
   });
 
-  it("finds an encrypted owner by its name, and has an encrypted Secret after its possible owners", () => {
-    const objects = [encrypted("secrets", "pin"), plain("a", "b"), plain("b", "web"), encrypted("deployments", "web")];
-    expect(order(...objects)).toEqual(["web", "b", "a", "pin"]);
+  it("finds an encrypted owner by its name, and has encrypted objects after their possible owners", () => {
+    const secrets = [encrypted("secrets", "key", 4n), encrypted("secrets", "pin", 3n)];
+    const objects = [...secrets, plain("a", "b"), plain("b", "web"), plain("c"), encrypted("deployments", "web", 2n)];
+    expect(order(...objects)).toEqual(["c", "web", "b", "a", "pin,key"]);
   });
 });
 

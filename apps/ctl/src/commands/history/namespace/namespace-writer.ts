@@ -20,6 +20,8 @@ import { type OrderedObject, type Placed, stagesOf } from "./restore-order.js";
  * its owner, whose UID the garbage collector remembers as deleted.
  */
 const stagePauseMs = 1_000;
+/** Encrypted objects can have hundreds of stages, whose pauses shrink towards this total, but not below the minimum. */
+const [totalPauseMs, stagePauseMinMs] = [60_000, 100];
 
 /** A write without its value, which is read again when its turn comes. */
 type Planned = OrderedObject & { readonly write: ConditionalWrite };
@@ -77,7 +79,13 @@ export class NamespaceWriter implements Writer {
     else {
       const [resource = "", name] = [this.#keys.resourceOf(key), key.slice(key.lastIndexOf("/") + 1)];
       const facts = await readObjectFacts(write.put.value);
-      this.#objects.push({ resource, name, facts, write: { ...write, put: undefined } });
+      this.#objects.push({
+        resource,
+        name,
+        createRevision: write.put.createRevision,
+        facts,
+        write: { ...write, put: undefined },
+      });
     }
   }
 
@@ -86,8 +94,9 @@ export class NamespaceWriter implements Writer {
     const stages = stagesOf(this.#objects);
     this.#warnOfControllers(stages.flat());
     const taken = await this.#readAllocations();
+    const pauseMs = Math.max(stagePauseMinMs, Math.min(stagePauseMs, totalPauseMs / stages.length));
     for (const [at, stage] of stages.entries()) {
-      if (at > 0) await pause(stagePauseMs);
+      if (at > 0) await pause(pauseMs);
       await this.#writeStage(stage, taken);
     }
     for (const deletion of this.#deletions) await writer.add(deletion);
@@ -134,8 +143,8 @@ export class NamespaceWriter implements Writer {
     const advice = "Stop kube-controller-manager and the operators during this restore";
     if (this.#namespace?.modRevision !== 0n && placed.some(({ owners }) => owners.length > 0)) {
       warn(`${advice}, or they may replace dependents before those are back, because the namespace exists.`);
-    } else if (placed.some(({ object }) => object.facts === undefined && object.resource.includes("."))) {
-      warn(`${advice} if custom resources have owners, because those are encrypted and their order is unknown.`);
+    } else if (placed.some(({ object }) => object.facts === undefined && object.resource !== "secrets")) {
+      warn(`${advice} if an owner may be younger than its dependent, because encrypted objects return oldest first.`);
     }
   }
 }

@@ -4,21 +4,12 @@ import type { ObjectFacts, Owner } from "./object-facts.js";
 export type OrderedObject = {
   readonly resource: string;
   readonly name: string;
+  readonly createRevision: bigint;
   /** Undefined if the value is encrypted. */
   readonly facts: ObjectFacts | undefined;
 };
 
 export type Placed<T> = { readonly object: T; readonly owners: readonly T[] };
-
-/**
- * The owners of an encrypted object are unknown, so it takes its place from the resources that usually own each other.
- * Custom resources come before all of these, and other resources after them.
- */
-const usualOrder = [
-  ["cronjobs", "daemonsets", "deployments", "serviceaccounts", "services/specs", "statefulsets"],
-  ["controllers", "jobs", "replicasets"],
-  ["pods"],
-];
 
 /** Divides objects into stages, so that each comes in a later stage than those of its owners that are among them. */
 export function stagesOf<T extends OrderedObject>(objects: readonly T[]): Placed<T>[][] {
@@ -28,9 +19,9 @@ export function stagesOf<T extends OrderedObject>(objects: readonly T[]): Placed
     const known = byUid.get(owner.uid);
     return known === undefined ? (byName.get(owner.name) ?? []).filter((one) => mayBe(one, owner)) : [known];
   };
-  const placed = objects.map((object) => ({ object, owners: object.facts?.owners.flatMap(find) ?? [] }));
-  // No chain of owners is longer than the number of objects, so each usual stage follows all chains that begin earlier.
-  const depths = new Map(objects.map((object) => [object, object.facts ? 0 : usualStage(object) * objects.length]));
+  const oldestFirst = objects.toSorted((one, other) => Number(one.createRevision - other.createRevision));
+  const placed = oldestFirst.map((object) => ({ object, owners: object.facts?.owners.flatMap(find) ?? [] }));
+  const depths = leastDepths(oldestFirst);
   const depthOf = (object: T) => depths.get(object) as number;
   const waiting = new Set(objects);
   for (let rest = placed; rest.length > 0; rest = rest.filter(({ object }) => waiting.has(object))) {
@@ -45,10 +36,22 @@ export function stagesOf<T extends OrderedObject>(objects: readonly T[]): Placed
   return [...stages].sort(([one], [other]) => one - other).map(([, stage]) => stage);
 }
 
-function usualStage({ resource }: OrderedObject): number {
-  if (resource.includes(".")) return 1;
-  const at = usualOrder.findIndex((resources) => resources.includes(resource));
-  return 2 + (at < 0 ? usualOrder.length : at);
+/**
+ * The owners of an encrypted object are unknown, but an owner is nearly always older than its dependents. So encrypted
+ * objects follow all others in the order of their creation. Neighbours of one resource share a stage, because one watch
+ * delivers them in order.
+ */
+function leastDepths<T extends OrderedObject>(oldestFirst: readonly T[]): Map<T, number> {
+  const depths = new Map<T, number>();
+  let [depth, resource] = [0, ""];
+  for (const object of oldestFirst) {
+    if (object.facts === undefined && object.resource !== resource) {
+      // No chain of owners that begins earlier can be longer than this.
+      [depth, resource] = [depth + oldestFirst.length, object.resource];
+    }
+    depths.set(object, object.facts === undefined ? depth : 0);
+  }
+  return depths;
 }
 
 /** Without a UID to compare, the plural in the key must fit the owner's kind, as "policies" fits "Policy". */

@@ -20,7 +20,7 @@ const keyOf = (n: number): string => `/registry/${resources[n % 5]}/team-${Math.
 
 async function measure(objects: number, directory: string): Promise<void> {
   await using member = await MemberProcess.launch({ flags: [`--backup-url=file://${directory}`] });
-  await using client = createClient({ endpoints: member.clientUrl, timeoutMs: 60_000 });
+  await using client = createClient({ endpoints: member.clientUrl, timeoutMs: 60_000, retryWrites: "always" });
   const ctl = async (...words: string[]) =>
     (await promisify(execFile)(program, [`--endpoints=${member.clientUrl}`, ...words], { maxBuffer: 1 << 28 })).stdout;
   const data = new DataGenerator(1);

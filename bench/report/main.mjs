@@ -2,7 +2,7 @@
 //
 // Makes docs/performance.md, the charts, bench/RESULTS.md and the README's table from the JSON in bench/results, which
 // `npm run figures` renews. `--check` changes nothing, and exits with 1 if they are not what it would make.
-import { readFileSync, writeFileSync } from "node:fs";
+import { existsSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { makeChart } from "./chart.ts";
 import { makeDowntimeChart } from "./downtime-chart.ts";
@@ -24,6 +24,7 @@ export function makeReport() {
     goClient: readResult("go-client"),
     latency: readResult("latency"),
     interfaces: readResult("interfaces"),
+    restore: existsSync(join(root, "bench/results/restore.json")) ? readResult("restore") : undefined,
     clientLibrary: readResult("client-library"),
     pods: ["pods", "pods-random"].map(readResult),
     neighbors: readResult("neighbors"),

@@ -5,6 +5,7 @@ import { type PlaneRun, planeText } from "../control-plane/report.ts";
 import type { InterfacesRun } from "../interfaces/report.ts";
 import { type LatencyRun, latencyText } from "../latency/report.ts";
 import { type NeighborsResult, neighborsText } from "../neighbors/report.ts";
+import { type RestoreRun, restoreText } from "../restore/report.ts";
 import { markdownTable } from "../table.mjs";
 import { type ArchiveRun, archiveText } from "./archive.ts";
 import { type LibraryRun, libraryText } from "./client-library.ts";
@@ -48,7 +49,7 @@ const weakPoints = `## Known weak points
 - **A lightly loaded member** [takes more CPU time and memory than etcd](#under-a-light-load). Much of the memory is Node's own, and the member [releases it in steps](reference/memory.md#near-the-limit).
 - **A single client** waits for the hand-off to the WAL thread, which does every sync so that a stalled disk cannot block the member. On a new member it also shares the CPUs with V8's compiler threads for the first seconds.
 - **An empty etcd starts sooner**, with [far less CPU time and memory](../bench/RESULTS.md#memory-start-time-and-other-costs), and \`etcdctl\` starts faster than \`quoratectl\`.
-- **Saving and restoring a snapshot**, a hash, an offline defragmentation, a watch of a long history and joining an etcd cluster [take longer](#other-interfaces-and-commands) if the store has many small values.
+- **Saving a snapshot**, a restore without the start that follows it, a hash, an offline defragmentation, a watch of a long history and joining an etcd cluster [take longer](#other-interfaces-and-commands) if the store has many small values.
 - **Maintenance of a large store** [can take longer than in etcd](#with-gigabytes-of-kubernetes-pods). An incompressible value is written to disk three times instead of twice.
 - **On saturated CPUs**, a large list or a member that catches up delays writes. Bulk writes can wait for seconds if the write buffer fills during a SQLite checkpoint, which \`quorate_mvcc_checkpoint_duration_seconds\` shows.
 - **With a cold database on a network volume**, writes can wait for seconds beside a list if the member has not yet read their keys into the page cache, or on slow cores just after a reboot.`;
@@ -69,6 +70,7 @@ export function makeManual(data: {
   goClient: Run;
   latency: LatencyRun;
   interfaces: InterfacesRun;
+  restore: RestoreRun | undefined;
   clientLibrary: LibraryRun;
   pods: PodsPair;
   neighbors: NeighborsResult;
@@ -83,6 +85,7 @@ export function makeManual(data: {
     goText(data.goClient),
     latencyText(data.latency),
     interfacesText(data.interfaces),
+    ...(data.restore === undefined ? [] : [restoreText(data.restore)]),
     libraryText(data.clientLibrary),
     podsText(data.pods),
     neighborsText(data.neighbors),

@@ -7,7 +7,7 @@ import { timeCommand } from "../interfaces/side.ts";
 import { Server } from "../server.mjs";
 
 type Put = Readonly<{ key: string; value: Uint8Array; isLeased?: boolean }>;
-export type Input = Readonly<{ id: string; name: string; keys: number; puts(keys: number): Iterable<Put> }>;
+type Input = Readonly<{ id: string; name: string; keys: number; puts(keys: number): Iterable<Put> }>;
 
 const putsPerTransaction = 100;
 const concurrentTransactions = 4;

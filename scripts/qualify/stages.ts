@@ -74,6 +74,7 @@ export const stages: readonly Stage[] = [
   published("control-plane-light", 760, `${plane} light`, "go"),
   published("latency", 170, `latency ${peer}`),
   published("interfaces", 600, `interfaces ${peer}`),
+  published("restore", 130, `restore ${peer}`),
   published("client-library", 70, "client-library"),
   published("neighbors", 390, `neighbors ${peer}`),
   published("connections", 200, `connections ${peer}`),

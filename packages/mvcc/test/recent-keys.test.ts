@@ -3,7 +3,7 @@ import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { Memtable, BufferedVersion } from "../src/write-buffer/memtable.js";
 import { latin1FromBytes } from "../src/record/key-range.js";
-import { keyHashOf } from "../src/cache/key-hash.js";
+import { keyHashOf } from "../src/record/key-hash.js";
 import { RecentKeys } from "../src/cache/recent-keys.js";
 import { RecordArena } from "../src/record/record-arena.js";
 import { recordBytesOf, writeRecord } from "../src/record/record.js";

@@ -1,6 +1,6 @@
 import { crc32c } from "@quorate/common/internal/crc32c";
 import type { Block } from "../record/block.js";
-import { keyHashOf } from "./key-hash.js";
+import { keyHashOf } from "../record/key-hash.js";
 import { keyEndOf, keyStartOf } from "../record/record.js";
 
 /**

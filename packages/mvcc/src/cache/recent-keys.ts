@@ -1,6 +1,6 @@
 import type { LeaseId, Revision } from "@quorate/common";
 import type { BufferedVersion } from "../write-buffer/memtable.js";
-import { keyHashOf } from "./key-hash.js";
+import { keyHashOf } from "../record/key-hash.js";
 import { RecentRecords } from "./recent-records.js";
 import type { KeyState } from "../record/record.js";
 

@@ -1,7 +1,7 @@
 // Sorts the keys of a flush, so that it writes the key index in order. A flush has tens of thousands of keys, so they
 // stay in one buffer and are sorted as numbers, four bytes at a time.
 import { assert } from "@quorate/common";
-import { keyHashOf } from "../../cache/key-hash.js";
+import { keyHashOf } from "../../record/key-hash.js";
 
 /** The number of key bytes that one sorting pass compares. */
 const bytesPerPass = 4;

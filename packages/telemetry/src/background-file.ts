@@ -59,7 +59,7 @@ export class BackgroundFile {
     predecessor: string | undefined,
   ): Promise<Readonly<{ handle: FileHandle; stats: Stats }>> {
     await this.close();
-    if (isNew) await mkdir(dirname(this.#path), { recursive: true, mode: 0o755 });
+    if (isNew) await mkdir(dirname(this.#path), { recursive: true, mode: 0o700 });
     const handle = await open(this.#path, "a+", mode);
     try {
       if (isNew) await inheritOwnerInBackground(this.#path, predecessor);

@@ -1,5 +1,6 @@
 // The settings that `quoratectl config set` can change for the whole cluster. They use the parsers and checks of their
 // flags.
+import { auditSettings } from "@quorate/features/audit";
 import type { SettingsCatalog, SettingTexts } from "@quorate/features/settings";
 import type { LogLevel } from "@quorate/telemetry";
 import { logLevels } from "@quorate/telemetry/internal";
@@ -33,7 +34,9 @@ const checks = {
 const flagNames = Object.keys(checks) as (keyof typeof checks)[];
 
 /** Cluster settings that are not flags. Their default is empty, and their features read them from the replicated state. */
-const settingsWithoutFlag: readonly Readonly<{ name: string; check(text: string): string | undefined }>[] = [];
+const settingsWithoutFlag: readonly Readonly<{ name: string; check(text: string): string | undefined }>[] = [
+  ...auditSettings,
+];
 
 const valueLengthMax = 16_384;
 

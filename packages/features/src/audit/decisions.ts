@@ -174,6 +174,11 @@ export const decisions: Readonly<Record<string, Readonly<Record<string, Decision
     Repair: change("member_id"),
   },
   "quoratepb.Settings": { List: routine(), Change: change("set", "unset", "force") },
+  "quoratepb.Quota": {
+    List: routine("prefix"),
+    Set: change("prefix", "bytes_limit", "keys_limit"),
+    Remove: change("prefix"),
+  },
   "quoratepb.Migration": { Status: routine(), Finish: change() },
   "quoratepb.Witness": { Status: routine(), Add: change("url"), Remove: change() },
   // Probes need no credentials, and neither reveal nor change anything.

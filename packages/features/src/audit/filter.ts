@@ -3,7 +3,18 @@ import { type AuditedRange, overlaps } from "./key-ranges.js";
 import type { RequestFacts } from "./methods.js";
 
 /** The cluster settings that narrow the audit log. Each is a list with commas. */
-export const auditSettings = { prefixes: "audit-log-prefixes", excludedUsers: "audit-log-exclude-users" } as const;
+const names = { prefixes: "audit-log-prefixes", excludedUsers: "audit-log-exclude-users" } as const;
+/** Limited, because each range of each request is compared with each prefix. */
+const itemsMax = 64;
+
+/** The settings, with the checks that `config set` runs. */
+export const auditSettings = Object.values(names).map((name) => ({
+  name,
+  check(text: string): string | undefined {
+    const { length } = itemsOf(text);
+    return length === 0 || length > itemsMax ? `expected 1 to ${itemsMax} items, separated by commas` : undefined;
+  },
+}));
 
 /** Decides which requests get a line. Without the settings, all do. */
 export class AuditFilter {
@@ -14,8 +25,8 @@ export class AuditFilter {
   constructor(values: Pick<MemberState["namedValues"], "get" | "watch">) {
     const list = (name: string): string[] => itemsOf(values.get("setting", name)?.value ?? "");
     values.watch("setting", () => {
-      this.#prefixes = list(auditSettings.prefixes).map((prefix) => Buffer.from(prefix).toString("latin1"));
-      this.#excludedUsers = new Set(list(auditSettings.excludedUsers));
+      this.#prefixes = list(names.prefixes).map((prefix) => Buffer.from(prefix).toString("latin1"));
+      this.#excludedUsers = new Set(list(names.excludedUsers));
     });
   }
 

@@ -80,12 +80,13 @@ function fieldsOf(message: string): readonly FieldDescriptor[] {
   return messages.get(message)?.fields ?? [];
 }
 
-/** Fields with default values are left out, except for enums. */
+/** Fields with default values are left out, except for enums and optional fields that are present. */
 function shownFields(fields: readonly FieldDescriptor[], message: unknown): Record<string, unknown> | undefined {
   let shown: Record<string, unknown> | undefined;
   for (const field of fields) {
     const value = (message as Record<string, unknown>)[field.jsonName];
-    if (field.kind !== "enum" && (!value || (value as ArrayLike<unknown>).length === 0)) continue;
+    const isDefault = !value || (value as ArrayLike<unknown>).length === 0;
+    if (value === undefined || (isDefault && field.kind !== "enum" && field.label !== "optional")) continue;
     shown ??= {};
     if (value instanceof Uint8Array) addBytes(shown, field.name, latin1FromBytes(value.subarray(0, keyBytesMax)));
     else if (Array.isArray(value)) shown[field.name] = value.slice(0, listedMax).map((one) => shownValue(field, one));

@@ -49,6 +49,11 @@ test("an ID is shown as quoratectl shows it, and a malformed request cannot be l
   expect(describe("/etcdserverpb.KV/Put", Uint8Array.of(0x0a, 0x7f))).toEqual({ narrowedBy: "users" });
 });
 
+test("a limit of 0, which removes a quota's limit, is shown", () => {
+  const request = codecOf("quoratepb.QuotaSetRequest").encode({ prefix: Buffer.from("/app/"), bytesLimit: 0n });
+  expect(describe("/quoratepb.Quota/Set", request)?.fields).toEqual({ prefix: "/app/", bytes_limit: 0 });
+});
+
 test("keys stay text, and bytes that are not UTF-8 are added in base64", () => {
   expect(shownRange(rangeOf(Buffer.from('\ufeff"é\n')))).toEqual({ key: '\ufeff"é\n' });
   expect(shownRange(rangeOf(Uint8Array.of(0x61, 0xff), Uint8Array.of(0)))).toEqual({

@@ -2,6 +2,7 @@ import { execFileSync } from "node:child_process";
 import { mkdtempSync, readFileSync, rmSync, statSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { SimulatedRandom } from "@quorate/testkit";
 import { MemberProcess, metricTotal, until } from "@quorate/tests-harness";
 import { expect, onTestFinished, test } from "vitest";
 import { auditedMember, base64, protocols, readLines } from "./audited-member.js";
@@ -57,12 +58,32 @@ test("requests, refusals and logins have a line with their user and outcome, ove
     expect(readFileSync(path, "utf8")).not.toContain(hidden);
 });
 
+test("the settings narrow the log at once, but never hide their own change", async () => {
+  const { path, send, lineOf, enableAuth } = await auditedMember();
+  const { root, app } = await enableAuth(password);
+  const change = (name: string, value: string) => send("Settings/Change", { set: [{ name, value }] }, { token: root });
+  for (const invalid of [" , ", "a,".repeat(65)])
+    expect(await lineOf(await change("audit-log-prefixes", invalid))).toMatchObject({ outcome: "InvalidArgument" });
+  await change("audit-log-prefixes", "/app/s/");
+  expect(await lineOf(await change("audit-log-exclude-users", "root"))).toMatchObject({
+    user: "root",
+    request: { set: [{ name: "audit-log-exclude-users", value: "root" }] },
+  });
+  const start = readLines(path).length;
+  await send("KV/Range", { key: base64("/app/s/1") }, { token: root });
+  await send("KV/Range", { key: base64("/app/a"), range_end: base64("/app/s/") }, { token: app });
+  const last = await lineOf(
+    await send("KV/Range", { key: base64("/app/a"), range_end: base64("/app0") }, { token: app }),
+  );
+  expect(readLines(path).slice(start)).toEqual([last]);
+});
+
 test("a response that is sent in chunks has a line with its revision", async () => {
   const { send, lineOf } = await auditedMember();
-  const value = base64(crypto.getRandomValues(new Uint8Array(60_000))).repeat(16);
-  for (let i = 0; i < 12; i++) await send("KV/Put", { key: base64(`large/${i}`), value });
+  const value = base64(new SimulatedRandom(1).bytes(1_000_000));
+  for (let i = 0; i < 5; i++) await send("KV/Put", { key: base64(`large/${i}`), value });
   const answer = await send("KV/Range", { key: base64("large/"), range_end: base64("large0") });
-  expect(await lineOf(answer)).toMatchObject({ revision: 13, outcome: "OK" });
+  expect(await lineOf(answer)).toMatchObject({ revision: 6, outcome: "OK" });
 });
 
 test.each([

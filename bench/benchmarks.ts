@@ -48,6 +48,7 @@ const rows: readonly (readonly [name: string, file: string, measures: string, sh
   ["operator-commands", "features/operator-commands.ts", "the time of the commands that deploy and restore a cluster", "--keys 100 --members 3 --certificates 1"],
   ["quotas", "features/quotas.ts", "the cost of 1,000 quotas, and of the first quota in a large store", "--rounds 1 --seconds 0.1 --store-mb 5 --no-goals"],
   ["hostile-tenant", "control-plane/hostile-tenant.ts", "a Kubernetes control plane beside a tenant that floods its quota", "--nodes 1 --seconds 3 --in-flight 4", plane],
+  ["audit-log", "features/audit-log.ts", "CPU time per request with a complete and a narrowed audit log", "--requests 500 --rounds 1"],
   ["front-threads", "features/front-threads.mjs", "the main thread's work with and without front threads", "--rounds 1 --seconds 0.1"],
   ["client-library", "features/client-library.ts", "`@quorate/client` beside the npm package `etcd3`", "--keys 1000 --rounds 1 --seconds 0.05 --no-goals"],
   ["undo", "features/undo.ts", "`log`, `diff` and `restore` of a namespace from a small and a large archive", "--objects 200"],

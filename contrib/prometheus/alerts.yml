@@ -433,6 +433,15 @@ groups:
           description: "Renew it. A member reads its new files without a restart; a client has to connect again. quoratectl diagnose names the file."
           runbook_url: docs/security.md#rotate-certificates
 
+      # Audit log
+      - alert: QuorateAuditLinesDropped
+        expr: increase(quorate_audit_lines_total{result="dropped"}[15m]) > 0
+        labels: { severity: warning }
+        annotations:
+          summary: "Requests to {{ $labels.instance }} are missing from its audit log."
+          description: "The disk of --audit-log is full, failing or too slow. The member's log has the error. Free space, or narrow the audit log."
+          runbook_url: docs/reference/audit-log.md#the-file
+
       # Backup
       - alert: QuorateBackupBehind
         expr: max by (job) (quorate_backup_lag_seconds > quorate_backup_max_lag_seconds)

@@ -17,6 +17,7 @@ const sources = {
   utilities: { probe: "has cc perl && script --version" },
   etcd: { probe: "has /usr/bin/etcd /usr/bin/etcdctl", apt: "etcd-server etcd-client" },
   curl: { apt: "curl" },
+  jq: { apt: "jq" },
   strace: { apt: "strace" },
   ip: { apt: "iproute2" },
   iptables: { apt: "iptables" },

@@ -221,7 +221,7 @@ const rows: readonly (readonly [Suite["tier"], name: string, seconds: number, co
   ["slow", "kubeadm", 390, node("kubeadm.ts"), [drivers, "docs/kubeadm.md", inServer("{config,lifecycle/start}")], { lock: "etcd", needs: ["ip", "namespaces", "go", "kubernetes", "kubeadm"] }],
   ["slow", "kube-bench", 160, node("systemd.ts --kube-bench"), [sandbox, "tests/system/systemd/**", "docs/deploy.md"], deployed("systemd", "cgroup-v1", "go")],
   ["slow", "guides", 230, "node scripts/guides/main.ts", ["@server", "{scripts/guides,contrib}/**"],
-    { needs: ["ip", "user-namespaces", "etcd", "old-etcd", "curl", "openssl", "promtool", "go", "kubernetes", "kubeadm", "minio", "coredns", "python"], skips: { always: /((tracing|tutorial)\.md:\d|(libraries|embedding)\.md)/ } }],
+    { needs: ["ip", "user-namespaces", "etcd", "old-etcd", "curl", "jq", "openssl", "promtool", "go", "kubernetes", "kubeadm", "minio", "coredns", "python"], skips: { always: /((tracing|tutorial)\.md:\d|(libraries|embedding)\.md)/ } }],
   ["slow", "backup-chaos", 120, script("chaos", "backup"), chaos, { needs: ["weed"] }],
   ["slow", "proxied", 90, `node scripts/ci/with-member.mjs --binary=${proxied} ${realMember} && QUORATE_BINARY="$PWD/${proxied}" ${script("compat", "clients etcdctl etcd3")} && ${script("compat", "proxied")}`,
     [...client, ...compat, proxied], clients],

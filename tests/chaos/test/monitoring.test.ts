@@ -59,7 +59,7 @@ describe("what contrib/ has for Prometheus and Grafana", () => {
     archive = mkdtempSync(`${tmpdir()}/quorate-archive-`);
     cluster = await ChaosCluster.start({
       size: 2,
-      flags: ["--metrics-prefixes=/a/", `--backup-url=file://${archive}`, "--auto-tls"],
+      flags: ["--metrics-prefixes=/a/", `--backup-url=file://${archive}`, "--auto-tls", "--audit-log=/dev/null"],
     });
     const [first] = cluster.members.map(({ process }) => process.clientUrl);
     mkdirSync(`${archive}/.witness`);

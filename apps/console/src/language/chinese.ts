@@ -337,6 +337,14 @@ export const chinese: Readonly<Record<string, string>> = {
   "{name} was asked to hand over": "{name} 应请求移交",
   "{name} stopped": "{name} 已停止",
   "{name} did not respond": "{name} 没有响应",
+  Settings: "设置",
+  Source: "来源",
+  Flag: "命令行参数",
+  Default: "默认值",
+  "Cluster, set at {time}": "集群，设置于 {time}",
+  "Cluster, set by {author} at {time}": "集群，由 {author} 设置于 {time}",
+  Quotas: "配额",
+  "Quotas that are not shown: {count}": "未显示的配额：{count} 个",
   Witness: "见证存储",
   "Does not respond": "无响应",
   "Serves alone": "正在独自提供服务",
@@ -472,6 +480,6 @@ export const chinese: Readonly<Record<string, string>> = {
   "Discard the history, which still holds deleted keys and earlier values.": "丢弃历史，其中仍保存着已删除的键和旧值。",
   "Shrink the database files.": "缩小数据库文件。",
   "Accept writes again.": "恢复写入。",
-  "{name} still uses {usage}. Follow the earlier steps first, or raise --quota-backend-bytes.":
-    "{name} 仍占用 {usage}。请先完成前面的步骤，或提高 --quota-backend-bytes。",
+  "{name} still uses {usage}. Follow the earlier steps first, or raise quota-backend-bytes with quoratectl config set.":
+    "{name} 仍占用 {usage}。请先完成前面的步骤，或用 quoratectl config set 提高 quota-backend-bytes。",
 };

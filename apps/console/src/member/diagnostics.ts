@@ -104,6 +104,15 @@ export type BackupState = Readonly<{
   verification_failure?: string;
 }>;
 
+/** `source` is "cluster", "flag" or "default". */
+export type ClusterSetting = Readonly<{
+  name?: string;
+  value?: string;
+  source?: string;
+  author?: string;
+  changed_time_us?: string;
+}>;
+
 /**
  * One member's state in a diagnosis. `silent` marks one that did not respond. Such members and etcd
  * report no version.
@@ -116,6 +125,7 @@ export type MemberCondition = Readonly<{
   version?: string;
   learner?: boolean;
   backup?: BackupState;
+  cluster_settings?: readonly ClusterSetting[];
   witness?: Readonly<{
     url?: string;
     /** The last record that the member has read there. It names the members which have all acknowledged writes. */

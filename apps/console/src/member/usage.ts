@@ -1,4 +1,4 @@
-// The messages of top.proto and disk_usage.proto, as the JSON gateway writes them.
+// The messages of top.proto, disk_usage.proto and quota.proto, as the JSON gateway writes them.
 import { type ByteString, toBase64 } from "@quorate/proto/internal/values";
 import type { Connection } from "./connection.js";
 
@@ -48,6 +48,23 @@ export type DiskUsage = Readonly<{
   largest_keys?: readonly Readonly<{ key?: string; truncated?: boolean; live_bytes?: string }>[];
   quota_bytes?: string;
 }>;
+
+/** An absent limit does not apply. While `measuring`, `used_bytes` is an estimate. */
+export type PrefixQuota = Readonly<{
+  prefix?: string;
+  bytes_limit?: string;
+  keys_limit?: string;
+  used_bytes?: string;
+  keys?: string;
+  measuring?: boolean;
+}>;
+
+export function readQuotas(
+  connection: Connection,
+  stop: AbortSignal,
+): Promise<Readonly<{ quotas?: readonly PrefixQuota[]; warnings?: readonly string[] }>> {
+  return connection.call("/quorate/v1/quota/list", {}, { signal: stop, isPoll: true });
+}
 
 /** The load in the minute that ended `agoSeconds` ago. */
 export function readTop(connection: Connection, agoSeconds: number, stop: AbortSignal): Promise<Top> {

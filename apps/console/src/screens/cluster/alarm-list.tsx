@@ -141,10 +141,13 @@ function DisarmDialog({ alarms, hasOthers, onClose }: DisarmProps) {
       <p>{translate("If the cause persists, the next write raises the alarm again.")}</p>
       {stillFull.map((one) => (
         <p key={one.member.id} class="problem">
-          {translate("{name} still uses {usage}. Follow the earlier steps first, or raise --quota-backend-bytes.", {
-            name: one.member.name,
-            usage: memberStatsOf(one, members)?.quota ?? "",
-          })}
+          {translate(
+            "{name} still uses {usage}. Follow the earlier steps first, or raise quota-backend-bytes with quoratectl config set.",
+            {
+              name: one.member.name,
+              usage: memberStatsOf(one, members)?.quota ?? "",
+            },
+          )}
         </p>
       ))}
       {hasOthers ? (

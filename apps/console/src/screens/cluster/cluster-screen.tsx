@@ -21,6 +21,7 @@ import { memberStatsOf } from "./member-stats.js";
 import { Migration } from "./migration.js";
 import { quorumOf } from "./quorum.js";
 import { RoundTrips } from "./round-trips.js";
+import { SettingsPanel } from "./settings-panel.js";
 import { CompactDialog } from "./space-dialogs.js";
 import { WitnessPanel } from "./witness-panel.js";
 
@@ -109,6 +110,7 @@ export function ClusterScreen() {
       <LeaderChanges changes={diagnosis?.network?.leader_changes ?? []} members={conditions} />
       <WitnessPanel members={conditions} />
       <BackupPanel members={conditions} />
+      <SettingsPanel members={conditions} />
       <CommandLine
         command={{ ...plainCommand("endpoint", "status", "--cluster", "-w", "table"), visitsMembers: true }}
       />

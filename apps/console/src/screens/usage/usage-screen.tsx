@@ -9,6 +9,7 @@ import { ErrorAlert } from "../../components/error-alert.js";
 import { ScreenHeader } from "../../components/screen-header.js";
 import { agoSecondsMax, LoadChart } from "./load-chart.js";
 import { LoadTables } from "./load-tables.js";
+import { QuotaPanel } from "./quota-panel.js";
 import { SpacePanel } from "./space-panel.js";
 
 const refreshMs = 3000;
@@ -48,6 +49,7 @@ export function UsageScreen() {
           />
         </>
       )}
+      {session.rights.value.isRoot ? <QuotaPanel /> : undefined}
       {session.rights.value.isRoot ? <SpacePanel /> : undefined}
     </>
   );

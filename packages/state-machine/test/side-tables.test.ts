@@ -6,8 +6,16 @@ import { convertInThread, etcdCopy, fingerprintOf, openDatabaseFile, restoreSnap
 import { memberPaths, restoreBuiltDatabase, type SideTable, sideTablesWhere } from "@quorate/datadir/internal";
 import type { MvccOptions, StoreCopy } from "@quorate/mvcc";
 import { AlarmRequest_AlarmAction as Action, AlarmType } from "@quorate/proto";
+import { NamedValueChange, NamedValueChanges } from "@quorate/proto/internal";
 import { assert, expect, it } from "vitest";
-import { encodeMigrationFinish, loadConfState, type MemberState, reloadState } from "../src/index.js";
+import {
+  EntryField,
+  encodeEntry,
+  encodeMigrationFinish,
+  loadConfState,
+  type MemberState,
+  reloadState,
+} from "../src/index.js";
 import { openScratchDatabase } from "../src/replay.js";
 import { authSetup, clock, memberRecord, scratchPath, TestState } from "./support/test-state.js";
 
@@ -15,13 +23,28 @@ const [first, learner, removed, successor] = [1n, 2n, 3n, 9n] as [MemberId, Memb
 
 const witness = { url: "s3://bucket/prefix", id: "5f".repeat(16) };
 
+const quota = NamedValueChange.create({
+  kind: "quota",
+  name: Buffer.from("\0\xff/", "latin1"),
+  value: "5 keys",
+  author: "root",
+  changedAtMs: 7n,
+});
+
 /** What a member knows from each table, and what that is after `populate`. */
 const tables: Record<SideTable, [read: (state: MemberState) => unknown, expected: unknown]> = {
   alarm: [({ alarms }) => alarms.list(AlarmType.NONE), [{ memberID: first, alarm: AlarmType.NOSPACE }]],
   auth: [({ auth }) => [auth.isEnabled, auth.revision], [true, 7]],
   authRoles: [({ auth }) => auth.role("writer")?.grants.map(({ access }) => access), [1]],
   authUsers: [({ auth }) => [auth.user("root")?.passwordHash, auth.user("ann")?.roles], ["hash of root", ["writer"]]],
-  cluster: [({ membership }) => membership.clusterVersion, "3.7.0"],
+  cluster: [
+    ({ membership, namedValues }) => [
+      membership.clusterVersion,
+      [...namedValues.all("quota")],
+      namedValues.version > 0n,
+    ],
+    ["3.7.0", [["\0\xff/", { value: "5 keys", author: "root", changedAtMs: 7 }]], true],
+  ],
   lease: [({ lessor }) => lessor.records(), [expect.objectContaining({ id: -200n, ttlSeconds: 60 })]],
   members: [({ membership }) => membership.list(), [memberRecord(first), memberRecord(learner, true)]],
   members_removed: [({ membership }) => membership.isRemoved(removed), true],
@@ -47,6 +70,7 @@ async function populate(options?: Partial<MvccOptions>, hasWitness = true): Prom
     { put: { key: Buffer.from("a"), value: Buffer.from("value"), lease: -200n } },
     { alarm: { action: Action.ACTIVATE, memberID: first, alarm: AlarmType.NOSPACE } },
     ...authSetup,
+    encodeEntry(EntryField.namedValues, NamedValueChanges.encode({ changes: [quota] }), { proposer: 1, serial: 2 }),
   );
   return source;
 }

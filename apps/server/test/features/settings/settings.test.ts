@@ -1,5 +1,6 @@
-import { type LogFields, type MemberId, silentLogger } from "@quorate/common";
+import { type LogFields, type LogIndex, type MemberId, silentLogger } from "@quorate/common";
 import { AlarmType, SettingsChangeRequest, SettingsResponse } from "@quorate/proto";
+import { NamedValueChange } from "@quorate/proto/internal";
 import { DataGenerator } from "@quorate/tests-data";
 import { describe, expect, it, vi } from "vitest";
 import { settingsCatalog } from "../../../src/config/cluster-settings.js";
@@ -189,7 +190,7 @@ it("reaches a member after a power failure, a snapshot, a repair and its additio
   const levels = new Map<MemberId, string>();
   const local = { texts: { "log-level": "warn" }, hasBackup: false, hasTracing: false };
   const harness = await mustStart({
-    options: support.shortLog,
+    options: { ...support.shortLog, catchUpEntries: 2, catchUpBytes: 1 },
     ports: ({ member }) => {
       levels.delete(member);
       return { settingsCatalog: settingsCatalog(local, ({ logLevel }) => levels.set(member, logLevel)) };
@@ -242,6 +243,24 @@ it("repairs the table of a member that has skipped changes, as 0.7.0 does", asyn
   const { index } = harness.member(m1).state.mvcc.applied;
   await harness.cluster.advance(11_000);
   expect(harness.member(m1).state.mvcc.applied.index).toBe(index);
+});
+
+it("has room for 20,000 values and 4 MiB, and can still replace and remove one then", async () => {
+  for (const [count, value] of [
+    [19_999, "{}"],
+    [1, "x".repeat(4 * 2 ** 20 - 70)],
+  ] as const) {
+    const harness = await mustStart({ members: 1 });
+    const { namedValues } = harness.member(m1).state;
+    const changes = Array.from({ length: count }, (_, n) =>
+      NamedValueChange.create({ kind: "later", name: Buffer.from(String(n)), value }),
+    );
+    namedValues.apply({ setBucket() {} }, { changes, wholeVersion: 0n }, 1 as LogIndex);
+    expect(await change(harness, { "log-level": "warn" })).toBe("");
+    expect(await change(harness, { "backup-retention-days": "3" })).toContain("20000 settings and quotas, with 4 MiB");
+    expect(await change(harness, { "log-level": "info" })).toBe("");
+    expect(await change(harness, { "log-level": null })).toBe("");
+  }
 });
 
 it("is refused without a quorum, and has no effect later", async () => {

@@ -120,7 +120,7 @@ describe("findDuplicate", () => {
     };
     expect(findDuplicate(pass)).toBeUndefined();
     expect(passes).toBe(4);
-    keys.push(keys[2] as Buffer);
+    keys.push(...keys.slice(2, 3));
     expect(findDuplicate(pass)).toMatchObject({ line: 121, firstLine: 3 });
   });
 });

@@ -175,7 +175,7 @@ export const decisions: Readonly<Record<string, Readonly<Record<string, Decision
   },
   "quoratepb.Settings": { List: routine(), Change: change("set", "unset", "force") },
   "quoratepb.Quota": {
-    List: routine("prefix"),
+    List: routine("prefixes"),
     Set: change("prefix", "bytes_limit", "keys_limit"),
     Remove: change("prefix"),
   },

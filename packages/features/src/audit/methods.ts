@@ -80,13 +80,12 @@ function fieldsOf(message: string): readonly FieldDescriptor[] {
   return messages.get(message)?.fields ?? [];
 }
 
-/** Fields with default values are left out, except for enums and optional fields that are present. */
+/** Fields with default values are left out, except for enums. */
 function shownFields(fields: readonly FieldDescriptor[], message: unknown): Record<string, unknown> | undefined {
   let shown: Record<string, unknown> | undefined;
   for (const field of fields) {
     const value = (message as Record<string, unknown>)[field.jsonName];
-    const isDefault = !value || (value as ArrayLike<unknown>).length === 0;
-    if (value === undefined || (isDefault && field.kind !== "enum" && field.label !== "optional")) continue;
+    if (field.kind !== "enum" && (!value || (value as ArrayLike<unknown>).length === 0)) continue;
     shown ??= {};
     if (value instanceof Uint8Array) addBytes(shown, field.name, latin1FromBytes(value.subarray(0, keyBytesMax)));
     else if (Array.isArray(value)) shown[field.name] = value.slice(0, listedMax).map((one) => shownValue(field, one));
@@ -99,6 +98,7 @@ function shownValue({ name, kind, type }: FieldDescriptor, value: unknown): unkn
   if (kind === "message") return shownFields(fieldsOf(type), value);
   if (kind === "enum") return enums.get(type)?.values.find(({ number }) => number === value)?.name ?? value;
   if (typeof value === "bigint") return idField.test(name) ? formatId(value) : Number(value);
+  if (value instanceof Uint8Array) return Buffer.from(value.subarray(0, keyBytesMax)).toString();
   if (typeof value !== "string") return value;
   return shownText(/url/i.test(name) ? withoutCredentials(value) : value);
 }

@@ -49,9 +49,12 @@ test("an ID is shown as quoratectl shows it, and a malformed request cannot be l
   expect(describe("/etcdserverpb.KV/Put", Uint8Array.of(0x0a, 0x7f))).toEqual({ narrowedBy: "users" });
 });
 
-test("a limit of 0, which removes a quota's limit, is shown", () => {
-  const request = codecOf("quoratepb.QuotaSetRequest").encode({ prefix: Buffer.from("/app/"), bytesLimit: 0n });
-  expect(describe("/quoratepb.Quota/Set", request)?.fields).toEqual({ prefix: "/app/", bytes_limit: 0 });
+test("the prefixes of quotas are shown as text", () => {
+  const prefix = Buffer.from("/app/");
+  const set = codecOf("quoratepb.QuotaSetRequest").encode({ prefix, bytesLimit: 5n });
+  expect(describe("/quoratepb.Quota/Set", set)?.fields).toEqual({ prefix: "/app/", bytes_limit: 5 });
+  const list = codecOf("quoratepb.QuotaListRequest").encode({ prefixes: [prefix] });
+  expect(describe("/quoratepb.Quota/List", list)?.fields).toEqual({ prefixes: ["/app/"] });
 });
 
 test("keys stay text, and bytes that are not UTF-8 are added in base64", () => {

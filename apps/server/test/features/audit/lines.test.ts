@@ -43,6 +43,11 @@ test("requests, refusals and logins have a line with their user and outcome, ove
     if (protocol === "json")
       expect(await line("KV/Put", '{"value": "not base64!"}')).toMatchObject({ outcome: "InvalidArgument" });
   }
+  // Each watcher of a stream gets its own outcome, although events come between the responses.
+  const creates = [key, secret, key].map((key) => JSON.stringify({ create_request: { key, start_revision: 1 } }));
+  const { address } = await send("Watch/Watch", creates.join(""), { protocol: "json", token: app });
+  const outcomes = () => readLines(path).flatMap((line) => (line.address === address ? line.outcome : []));
+  await expect.poll(outcomes).toEqual(["OK", "PermissionDenied", "OK"]);
   // This request revokes its own token.
   const changed = await send("Auth/UserChangePassword", { name: "root", password: "another" }, { token: root });
   expect(await lineOf(changed)).toMatchObject({ user: "root", request: { name: "root" }, outcome: "OK" });
@@ -52,7 +57,7 @@ test("requests, refusals and logins have a line with their user and outcome, ove
   const lines = readLines(path);
   expect(lines.flatMap(({ event }) => event ?? [])).toEqual(["start", "stop"]);
   // Neither the end of a stream nor its later responses add a line.
-  expect(new Set(lines.flatMap(({ address }) => address ?? [])).size).toBe(lines.length - 2);
+  expect(new Set(lines.flatMap(({ address }) => address ?? [])).size).toBe(lines.length - 2 - (creates.length - 1));
   expect(written).toBe(lines.length - 2);
   for (const hidden of [password, "guess", "another", "not base64", root, app])
     expect(readFileSync(path, "utf8")).not.toContain(hidden);

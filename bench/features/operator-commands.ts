@@ -42,7 +42,11 @@ async function backUp(keys: number): Promise<string> {
   await member.waitForPort(member.clientPort);
   await using client = createClient({ endpoints: member.clientUrl });
   for (let first = 0; first < keys; first += batchKeys) {
-    await Promise.all(Array.from({ length: batchKeys }, (_, at) => client.put(`key/${first + at}`, randomBytes(1024))));
+    await Promise.all(
+      Array.from({ length: batchKeys }, (_, at) =>
+        client.text.put(`key/${first + at}`, randomBytes(768).toString("base64")),
+      ),
+    );
   }
   const flags = [`--endpoints=${member.clientUrl}`, "--command-timeout=5m"];
   await until("a base", () => run("ctl", ...flags, "backup", "now"));

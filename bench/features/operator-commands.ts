@@ -41,6 +41,7 @@ async function backUp(keys: number): Promise<string> {
   member.start();
   await member.waitForPort(member.clientPort);
   await using client = createClient({ endpoints: member.clientUrl });
+  await until("the member to serve", () => client.text.put("key/0", ""));
   for (let first = 0; first < keys; first += batchKeys) {
     await Promise.all(
       Array.from({ length: batchKeys }, (_, at) =>

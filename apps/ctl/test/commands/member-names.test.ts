@@ -1,9 +1,11 @@
-import { MemberListResponse, MemberRemoveRequest } from "@quorate/proto";
+import { Member, MemberListResponse, MemberRemoveRequest } from "@quorate/proto";
 import { describe, expect, it } from "vitest";
 import { runFake } from "../fake-process-io.js";
 import { header, responses } from "../fake-responses.js";
 
-const members = ["m1", "m2", "db1", "", "twin", "twin"].map((name, at) => ({ name, ID: BigInt(0xa0 + at) }));
+const members = ["m1", "m2", "db1", "", "twin", "twin"].map((name, at) =>
+  Member.create({ name, ID: BigInt(0xa0 + at) }),
+);
 const answers = {
   ...responses,
   "/etcdserverpb.Cluster/MemberList": () => MemberListResponse.encode({ header, members }),

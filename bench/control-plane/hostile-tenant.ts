@@ -12,7 +12,7 @@ import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { parseArgs } from "node:util";
 import { type Client, createClient, rpcs } from "@quorate/client";
-import { makeCertificates, memberBinary, metricTotal } from "@quorate/tests-harness";
+import { makeCertificates, memberBinary, metricTotal, until } from "@quorate/tests-harness";
 import { Kubelets } from "./kubelets.ts";
 import { startKubernetes, startProbes, startStore } from "./plane.ts";
 
@@ -34,13 +34,13 @@ const { members, probeUrls } = await startStore(
   { directory, cleanup },
   { flags },
 );
-const api = await startKubernetes(members, { directory, cleanup });
-startProbes(probeUrls, api.failures, cleanup);
 const tls = { ca: readFileSync(files.ca), cert: readFileSync(files.cert), key: readFileSync(files.key) };
 const connect = (endpoints: string): Client => cleanup.use(createClient({ endpoints, tls, timeoutMs: 60_000 }));
 const admin = connect(members[0]?.clientUrl ?? "");
-await admin.call(rpcs.quotaSet, { prefix, ...limits });
+await until("the cluster", () => admin.call(rpcs.quotaSet, { prefix, ...limits }), { withinMs: 120_000 });
 await admin.call(rpcs.quotaSet, { prefix: Buffer.from("/registry/"), bytesLimit: BigInt(100 * mib) });
+const api = await startKubernetes(members, { directory, cleanup });
+startProbes(probeUrls, api.failures, cleanup);
 const kubelets = cleanup.use(new Kubelets(api));
 await kubelets.start(Number(values.nodes));
 kubelets.churn(3);

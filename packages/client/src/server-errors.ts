@@ -145,6 +145,7 @@ export function classify(
   message: string,
 ): { code: KnownServerCode | StatusServerCode; mayHaveRun: boolean } {
   if (isNotServing({ status, message })) return { code: "etcd/unavailable", mayHaveRun: false };
+  if (message.startsWith("quorate: quota exceeded")) return { code: "etcd/resource-exhausted", mayHaveRun: false };
   const entry = byMessage.get(message);
   if (entry !== undefined) return { code: entry[1] as KnownServerCode, mayHaveRun: entry[2] !== undefined };
   return { code: byStatus.get(status) ?? "etcd/unknown", mayHaveRun: !noEffectStatuses.has(status) };

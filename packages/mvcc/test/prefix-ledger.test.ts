@@ -1,11 +1,13 @@
 import { copyFileSync } from "node:fs";
-import { awaitSteps } from "@quorate/common";
+import { setImmediate as nextTurn } from "node:timers/promises";
+import { awaitSteps, type LeaseId } from "@quorate/common";
 import { prefixEnd } from "@quorate/common/internal";
 import { DataGenerator } from "@quorate/tests-data";
 import { afterEach, describe, expect, it, vi } from "vitest";
 import type { MvccOptions, Write } from "../src/index.js";
 import { chargeOfPut, keyRangeFromWire, type MemberStore, PrefixIndex } from "../src/internal.js";
 import { Scans } from "../src/jobs/scans.js";
+import { putAll, removeAll } from "./support/fragment.js";
 import { buildPorts, bytes, mustOpen, nextEntry, realClock, removeScratch, scratchDirectory } from "./support/open.js";
 import { compact, compactFully, put } from "./support/write.js";
 
@@ -89,6 +91,40 @@ describe("the ledger of prefixes", () => {
     expect(space.chargedBytes).toBe(chargeOfPut(4, 6));
     await compactFully(store, store.revision);
     await vi.waitUntil(() => space.chargedBytes === 0);
+    await store.close();
+  });
+
+  it.each([
+    { keyBytes: 8, valueBytes: 1340, keptOneOf: 3 },
+    { keyBytes: 8, valueBytes: 2100, keptOneOf: 1 },
+    { keyBytes: 8, valueBytes: 0, keptOneOf: 3 },
+    { keyBytes: 890, valueBytes: 0, keptOneOf: 2 },
+    { keyBytes: 1010, valueBytes: 0, keptOneOf: 1 },
+  ])("charges more than a third of the file, however its pages are wasted (%o)", async (shape) => {
+    const limit = shape.valueBytes === 0 && shape.keyBytes === 8 ? 100_000 : 600_000;
+    const store = open(`${scratchDirectory()}/db`);
+    const emptyBytes = store.chargedBytes();
+    store.prefixes.track([""]);
+    const space = store.prefixes.spaceOf("");
+    const data = new DataGenerator(1);
+    for (let round = 0; round < (isQuick ? 3 : 8); round++) {
+      const length = Math.floor((limit - space.chargedBytes) / chargeOfPut(shape.keyBytes, shape.valueBytes));
+      const entries = Array.from({ length }, () => ({
+        key: data.bytes(shape.keyBytes),
+        value: data.bytes(shape.valueBytes),
+        lease: 1n as LeaseId,
+      }));
+      putAll(store, entries);
+      await store.flush();
+      removeAll(
+        store,
+        entries.filter((_, n) => n % shape.keptOneOf > 0),
+      );
+      await store.flush();
+      expect((store.chargedBytes() - emptyBytes) / limit).toBeLessThan(3);
+      await compactFully(store, put(store, "last", ""));
+      await nextTurn();
+    }
     await store.close();
   });
 

@@ -7,7 +7,7 @@ import { mkdirSync, rmSync, statfsSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { describe, it } from "node:test";
 import { setTimeout as sleep } from "node:timers/promises";
-import { type Client, createClient } from "@quorate/client";
+import { type Client, createClient, rpcs } from "@quorate/client";
 import { ChaosCluster, type ChaosMember, type ClusterOptions } from "@quorate/tests-chaos";
 import { eventually, memberBinary, until } from "@quorate/tests-harness";
 import { temporaryDirectory } from "../binary/processes.ts";
@@ -187,6 +187,13 @@ describe("the alerts", { concurrency: 3 }, () => {
       }, /database space exceeded/);
       await site.expectOnly("QuorateRefusesWrites", /has reached its quota/);
       await site.expectNothingBut("QuorateNearQuota", "QuorateRefusesWrites");
+    }));
+
+  it("warn of a prefix that is near its quota", () =>
+    withSite({}, async (site) => {
+      await site.client.call(rpcs.quotaSet, { prefix: Buffer.from("/app/"), keysLimit: 10n });
+      for (let count = 0; count < 9; count++) await site.client.text.put(`/app/${count}`, "value");
+      await site.expectOnly("QuoratePrefixQuotaNearlyFull", /'\/app\/' of \S+ uses 90% of its quota/);
     }));
 
   it("warn of a disk that is filling, as diagnose does, and report it once when it is full", async () => {

@@ -3,7 +3,7 @@ import type { RpcCall } from "@quorate/core/contract";
 import { MvccError } from "@quorate/mvcc";
 import { latin1FromBytes } from "@quorate/mvcc/internal";
 import { type QuotaListRequest, type QuotaRemoveRequest, QuotaResponse, type QuotaSetRequest } from "@quorate/proto";
-import { describeQuota, warningsOf } from "./quota-reports.js";
+import { compactionWarnings, describeQuota, fitWarnings } from "./quota-reports.js";
 import { encodeLimits, type Quota, type QuotaTable, quotedPrefix, unlimited } from "./quota-table.js";
 
 type Core = CoreView<"state" | "live" | "requests" | "headers" | "readIndexQueue" | "valueChanges">;
@@ -37,9 +37,10 @@ export class QuotaCalls {
     const bytes = limitOf(request.bytesLimit, old.bytes);
     const keys = limitOf(request.keysLimit, old.keys);
     if (bytes === Infinity && keys === Infinity) return refuse("a quota needs a limit on bytes or on keys");
-    this.#core.valueChanges.propose(call, [{ kind: "quota", name, value: encodeLimits({ bytes, keys }) }], () =>
-      this.#respond(serial, [this.#table.get(name) as Quota]),
-    );
+    this.#core.valueChanges.propose(call, [{ kind: "quota", name, value: encodeLimits({ bytes, keys }) }], () => {
+      const quota = this.#table.get(name) as Quota;
+      this.#respond(serial, [quota], compactionWarnings(this.#core, quota));
+    });
   }
 
   async remove(call: RpcCall<QuotaRemoveRequest>): Promise<void> {
@@ -77,11 +78,11 @@ export class QuotaCalls {
     return undefined;
   }
 
-  #respond(serial: number, listed: readonly Quota[]): void {
+  #respond(serial: number, listed: readonly Quota[], ownWarnings: readonly string[] = []): void {
     const { requests, headers } = this.#core;
     try {
       const quotas = listed.map((quota) => describeQuota(this.#core, this.#table, quota));
-      const warnings = warningsOf(this.#core, this.#table);
+      const warnings = [...fitWarnings(this.#core, this.#table), ...ownWarnings];
       requests.respond(serial, [headers.current(), QuotaResponse.encode({ quotas, warnings })]);
     } catch (error) {
       if (!(error instanceof MvccError)) throw error;

@@ -36,10 +36,9 @@ export function describeQuota({ state }: Core, table: QuotaTable, { prefix, limi
   };
 }
 
-/** The reasons why the quotas do not protect their tenants, or why a tenant at its limit would stay there. */
-export function warningsOf({ live }: Core, { index: { nodes } }: QuotaTable): string[] {
+/** The reasons why the quotas do not protect their tenants. */
+export function fitWarnings({ live }: Core, { index: { nodes } }: QuotaTable): string[] {
   const limited = nodes.filter(({ value }) => value.limits.bytes < Infinity);
-  if (limited.length === 0) return [];
   const warnings: string[] = [];
   for (const [outer, inner] of Map.groupBy(limited, enclosingQuota)) {
     const bytes = inner.reduce((sum, { value }) => sum + value.limits.bytes, 0);
@@ -53,14 +52,17 @@ export function warningsOf({ live }: Core, { index: { nodes } }: QuotaTable): st
       );
     }
   }
-  const { mode } = live.autoCompaction;
-  if (mode !== "periodic") {
-    const cause = mode === "off" ? "Automatic compaction is off" : "Compaction by revision needs further writes";
-    warnings.push(
-      `${cause}, so a tenant whose history fills its quota stays there, unless a client such as kube-apiserver compacts. Set auto-compaction-mode to periodic and auto-compaction-retention to a duration, with "quoratectl config set".`,
-    );
-  }
   return warnings;
+}
+
+/** The reason why the tenant of a quota might never recover from its history. */
+export function compactionWarnings({ live: { autoCompaction } }: Core, { limits }: Quota): string[] {
+  if (autoCompaction.mode === "periodic" || limits.bytes === Infinity) return [];
+  const cause =
+    autoCompaction.mode === "off" ? "Automatic compaction is off" : "Compaction by revision needs further writes";
+  return [
+    `${cause}, so a tenant whose history fills its quota stays there, unless a client such as kube-apiserver compacts. Set auto-compaction-mode to periodic and auto-compaction-retention to a duration, with "quoratectl config set".`,
+  ];
 }
 
 /** The nearest quota around this one that limits bytes. */

@@ -110,9 +110,8 @@ describe("a quota", () => {
   it("lets a tenant that only overwrites recover through automatic compaction", async () => {
     const autoCompaction = { mode: "periodic", retentionMs: 10_000 } as const;
     const maintenance = { autoCompaction, corruptCheckMs: 0, compactHashCheckMs: 0, downgradeCheckMs: 0 };
-    const { harness, must, ask, list } = await started({ members: 1, options: { maintenance } });
-    await must("Quota/Set", { prefix: "/app/", bytesLimit: 10000n });
-    expect((await list()).warnings).toEqual([]);
+    const { harness, must, ask } = await started({ members: 1, options: { maintenance } });
+    expect(await must("Quota/Set", { prefix: "/app/", bytesLimit: 10000n })).toMatchObject({ warnings: [] });
     const write = { key: "/app/one", value: data.token(3000) };
     for (let n = 0; n < 3; n++) await must("KV/Put", write);
     expect(await ask("KV/Put", write)).toEqual(refused);
@@ -184,10 +183,10 @@ describe("a quota", () => {
   });
 
   it("warns if the quotas do not fit or nothing compacts, and is diagnosed from 80 %", async () => {
-    const { must, list, respond } = await started();
+    const { must, respond } = await started();
     await must("Quota/Set", { prefix: "/app/", bytesLimit: BigInt(2 ** 30), keysLimit: 5n });
-    for (const prefix of ["/app/a/", "/app/b/"]) await must("Quota/Set", { prefix, bytesLimit: BigInt(2 ** 30) });
-    expect((await list()).warnings).toEqual([
+    await must("Quota/Set", { prefix: "/app/a/", bytesLimit: BigInt(2 ** 30) });
+    expect((await must("Quota/Set", { prefix: "/app/b/", bytesLimit: BigInt(2 ** 30) })).warnings).toEqual([
       expect.stringContaining("quota-backend-bytes is at least 3221225472"),
       expect.stringContaining('The quotas within "/app/" add up to 2.1 GB'),
       expect.stringContaining("Automatic compaction is off"),

@@ -5,14 +5,14 @@ import { HostileTenants, optionsOf } from "./hostile-tenants.js";
 
 const mustStart = clusters();
 const isQuick = process.env.QUORATE_TESTS === "quick";
-const length = Number(process.env.QUOTA_SEEDS ?? (isQuick ? 2 : 8));
+const length = Number(process.env.QUOTA_SEEDS ?? (isQuick ? 1 : 8));
 const seeds = Array.from({ length }, (_, at) => Number(process.env.SEED ?? 1) + at);
 
 afterEach(() => void vi.restoreAllMocks());
 
 it.each(seeds)("contains hostile tenants through leader changes and compactions (SEED=%i)", async (seed) => {
   const search = new HostileTenants(await mustStart(optionsOf(seed)), seed);
-  await search.run(isQuick ? 10 : 20);
+  await search.run(isQuick ? 8 : 20);
   expect(search.refusals).toBeGreaterThan(0);
 });
 

@@ -31,8 +31,7 @@ const limits = { bytesLimit: 2n ** 33n, keysLimit: 10_000_000n };
 
 await using stack = new AsyncDisposableStack();
 async function serve(side: string) {
-  const environment = { ETCD_QUOTA_BACKEND_BYTES: String(2 ** 35) };
-  const server = stack.adopt(new Server(side, quorateBinary, { environment }), (one) => one.destroy());
+  const server = stack.adopt(new Server(side, quorateBinary), (one) => one.destroy());
   await server.start();
   return {
     side,

@@ -1,5 +1,5 @@
 import type { Logger } from "@quorate/common";
-import { prefixEnd } from "@quorate/common/internal";
+import { parseJsonText, prefixEnd } from "@quorate/common/internal";
 import type { PrefixQuery } from "../backend/query/prefix-scan.js";
 import type { BucketChange, Mvcc } from "../mvcc.js";
 import type { FileOwner } from "../owner/file-owner.js";
@@ -69,7 +69,7 @@ export class PrefixLedger {
     this.#compacted = store.compactedRevision ?? 0;
     const row = buckets.get(ledgerBucket).get(savedKey);
     this.#hasSavedRow = row !== undefined;
-    const saved = row && (JSON.parse(Buffer.from(row).toString()) as Saved);
+    const saved = row && (parseJsonText(Buffer.from(row).toString()) as Saved);
     const isCurrent =
       saved?.revision === store.revision &&
       saved.compacted === this.#compacted &&

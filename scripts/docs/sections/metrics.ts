@@ -6,6 +6,7 @@ import { collectDisks } from "../../../apps/server/dist/metrics/collect-disks.js
 import { collectIntegrity } from "../../../apps/server/dist/metrics/collect-integrity.js";
 import { collectLoad } from "../../../apps/server/dist/metrics/collect-load.js";
 import { collectMemory } from "../../../apps/server/dist/metrics/collect-memory.js";
+import { collectQuotas } from "../../../apps/server/dist/metrics/collect-quotas.js";
 import { collectClientLoad, collectTraffic, sumOfLoads } from "../../../apps/server/dist/metrics/collect-traffic.js";
 import { collectWitness } from "../../../apps/server/dist/metrics/collect-witness.js";
 import { observeCore } from "../../../apps/server/dist/metrics/observe-core.js";
@@ -68,6 +69,7 @@ function registeredMetrics(): Readonly<Record<string, Metric>> {
   collectDisks(metrics, unused);
   collectIntegrity(metrics, unused);
   collectWitness(metrics, unused);
+  collectQuotas(metrics, unused);
   collectMemory(metrics, { budget: unused, member: unused, guard: undefined, transport: unused });
   collectClientLoad(metrics, () => sumOfLoads([]));
   collectTraffic(metrics, { listeners: [], services: new GrpcServices() });

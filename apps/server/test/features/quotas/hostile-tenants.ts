@@ -1,5 +1,5 @@
 // A seeded search for a tenant that exceeds its quota, raises NOSPACE or makes a well-behaved tenant's write fail.
-import { type CallOptions, newConnection } from "@quorate/api/test/fake-call";
+import { type CallOptions, type FakeUnary, newConnection } from "@quorate/api/test/fake-call";
 import type { MemberId, Revision } from "@quorate/common";
 import type { Mvcc } from "@quorate/mvcc";
 import { chargeOfPut } from "@quorate/mvcc/internal";
@@ -101,7 +101,7 @@ export class HostileTenants {
   async #round(): Promise<void> {
     const harness = this.#harness;
     const { cluster } = harness;
-    const calls = [];
+    const calls: FakeUnary[] = [];
     for (const tenant of ["a", "b"]) {
       const login = this.#logins.get(tenant);
       const { ID: lease } = await this.#ask("Lease/LeaseGrant", { TTL: 2n }, login);

@@ -5,6 +5,7 @@ import { parseRecord } from "../../record/record.js";
 import { addRecord, type SpaceSums } from "../../record/space-sums.js";
 import { readState } from "../format/backend-state.js";
 import { type Connection, limitParameter, rowKind } from "../format/schema.js";
+import { reportGarbage } from "../threads/garbage.js";
 import { HistoryScan, type ScannedRow } from "./history-scan.js";
 import { prepareProbe, rowIdOfRevision } from "./row-id-search.js";
 import { valueBytesAt } from "./usage-scan.js";
@@ -19,10 +20,8 @@ export type PrefixQuery = Readonly<
 
 const sliceRows = 1024;
 const sliceBytesMax = 1024 * 1024;
-/** Rows that lie at most this far apart are read with one query. */
-const gapRowsMax = 4;
 
-type Statements = Readonly<{ db: Connection; history: HistoryScan; changes: Statement }>;
+type Statements = Readonly<{ db: Connection; history: HistoryScan; changes: Statement; row: Statement }>;
 
 /** Sums the space of rows by key prefix, in slices between which the file may be written and rewritten. */
 export class PrefixScan {
@@ -32,8 +31,8 @@ export class PrefixScan {
   readonly #endRowId: number;
   #statements: Statements;
   #nextRowId = 0;
-  /** The obsolete rows that have been found but not read yet, in descending order. */
-  #obsolete: number[] = [];
+  /** The obsolete rows that have been found but not read yet. The ID of a deletion is negated. */
+  readonly #obsolete: number[] = [];
 
   constructor(db: Connection, query: PrefixQuery) {
     this.#query = query;
@@ -68,21 +67,18 @@ export class PrefixScan {
 
   #countObsolete(revisions: Readonly<{ from: number; to: number }>): boolean {
     if (this.#obsolete.length === 0 && !this.#findObsolete(revisions)) return false;
-    const obsolete = this.#obsolete;
-    for (let bytes = 0; obsolete.length > 0 && bytes < sliceBytesMax;) {
-      const first = obsolete.at(-1) as number;
-      let last = first;
-      for (let at = obsolete.length - 2; (obsolete[at] ?? Infinity) <= last + gapRowsMax; at--)
-        last = obsolete[at] ?? 0;
-      for (const row of this.#statements.history.slice(first, last + 1, sliceRows)) {
-        bytes += row.end - row.start;
-        if (row.rowId !== obsolete.at(-1)) continue;
-        this.#count(row);
-        obsolete.pop();
-      }
-      // A row that is missing must not stop the scan.
-      if (obsolete.at(-1) === first) obsolete.pop();
+    // These rows are scattered, so a lookup of each is cheaper than a slice of the history around it.
+    const { history, row } = this.#statements;
+    let readBytes = 0;
+    while (this.#obsolete.length > 0 && readBytes < sliceBytesMax) {
+      const rowId = this.#obsolete.pop() as number;
+      const bytes = row.get(Math.abs(rowId)) as Uint8Array | undefined;
+      if (bytes === undefined) continue;
+      readBytes += bytes.length;
+      const kind = rowId < 0 ? rowKind.deletion : rowKind.put;
+      this.#count({ kind, bytes, start: 0, end: history.decoder.verify(bytes) });
     }
+    reportGarbage(readBytes);
     return true;
   }
 
@@ -92,14 +88,14 @@ export class PrefixScan {
     const changes = this.#statements.changes.all(this.#nextRowId, this.#endRowId, sliceRows) as Change[];
     for (const [rowId, main, kind, previous] of changes) {
       if (previous !== null && main > from) this.#obsolete.push(previous);
-      if (kind === rowKind.deletion && main < to) this.#obsolete.push(rowId);
+      if (kind === rowKind.deletion && main < to) this.#obsolete.push(-rowId);
       this.#nextRowId = rowId + 1;
     }
-    this.#obsolete.sort((a, b) => b - a);
+    this.#obsolete.sort((a, b) => Math.abs(b) - Math.abs(a));
     return changes.length > 0;
   }
 
-  #count(row: ScannedRow): void {
+  #count(row: Pick<ScannedRow, "kind" | "bytes" | "start" | "end">): void {
     const record = parseRecord(row.bytes, row.start, row.end);
     const key = latin1FromSlice(row.bytes, record.keyStart, record.keyEnd);
     // The empty key marks a revision without changes.
@@ -111,5 +107,6 @@ export class PrefixScan {
 
 function prepareScan(db: Connection): Statements {
   const changes = `SELECT seq, main, kind, previous FROM history WHERE seq >= ? AND seq < ? ORDER BY seq ${limitParameter}`;
-  return { db, history: new HistoryScan(db), changes: db.prepare(changes).raw() };
+  const row = db.prepare("SELECT record FROM history WHERE seq = ?").pluck();
+  return { db, history: new HistoryScan(db), changes: db.prepare(changes).raw(), row };
 }

@@ -99,7 +99,7 @@ export class UsageScan {
 
 /** The length of a row's value before compression. */
 export function valueBytesAt(
-  { bytes, start, end }: ScannedRow,
+  { bytes, start, end }: Pick<ScannedRow, "bytes" | "start" | "end">,
   { valueStart, valueEnd }: Readonly<{ valueStart: number; valueEnd: number }>,
 ): number {
   const storedBytes = valueEnd - valueStart;

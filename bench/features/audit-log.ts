@@ -23,7 +23,7 @@ const cpuUsOf = (server: Server): number =>
   Object.values(server.cpuByThread() as Record<string, number>).reduce((sum, us) => sum + us, 0);
 
 async function runOnAll(op: string): Promise<void> {
-  const load = { op, n: requests, keys: 100_000, inflight: 200, connections: 4 };
+  const load = { op, n: requests, keys: 100_000, inflight: 64, connections: 4 };
   const results = await Promise.all(servers.map(({ port }) => runLoad({ ...load, port })));
   if (results.some(({ errors }) => errors > 0)) throw new Error(`requests of the load "${op}" have failed`);
   await sleep(settleMs);

@@ -4,6 +4,7 @@ import { HpackDecoder } from "../hpack/hpack-decoder.js";
 import type { Limits } from "../limits.js";
 import { AbuseGuard } from "./abuse-guard.js";
 import type { Application } from "./application.js";
+import { BandwidthPing, bandwidthPingPayload } from "./bandwidth-ping.js";
 import { HeaderBlockCache } from "./header-block-cache.js";
 import type { Engine, PeerInfo } from "./engine.js";
 import { KeepAlive, noKeepAlive } from "./keep-alive.js";
@@ -59,6 +60,7 @@ export class Connection implements WheelEntry, StreamHost {
   readonly streams: IdMap<Stream> = new IdMap();
   readonly guard: AbuseGuard;
   readonly keepAlive: KeepAlive;
+  readonly bandwidthPing: BandwidthPing = new BandwidthPing();
   phase: ConnectionPhase = "open";
   /** The monotonic time of the current or most recent read. */
   nowMs: number;
@@ -166,6 +168,8 @@ export class Connection implements WheelEntry, StreamHost {
   flush(): void {
     this.isFlushScheduled = false;
     if (this.phase === "closed") return;
+    if (this.bandwidthPing.takeDue(this.nowMs, this.queuedBytes > 0) && this.phase !== "closing")
+      this.output.frame(FrameType.PING, Flag.ACK, 0, bandwidthPingPayload);
     if (this.blockedStreams.length > 0 || this.isPaused) this.output.flush();
     else this.output.flushWithoutCallback();
     this.engine.counts.bytesOut += this.output.total - this.countedBytesOut;
@@ -496,7 +500,7 @@ export class Connection implements WheelEntry, StreamHost {
       return;
     }
     if (action === "ping") this.output.frame(FrameType.PING, 0, 0, this.keepAlive.nextPing(this.nowMs));
-    this.scheduleFlush();
+    this.flush();
     this.scheduleTimer();
   }
 
@@ -505,6 +509,7 @@ export class Connection implements WheelEntry, StreamHost {
     const { limits, timers } = this.engine;
     if (this.phase !== "closing") {
       let at = Math.min(this.keepAlive.nextCheckMs(), this.throttledUntilMs ?? Number.POSITIVE_INFINITY);
+      at = Math.min(at, this.bandwidthPing.dueMs);
       if (!this.hasSettings) at = Math.min(at, this.openedMs + limits.handshakeMs);
       if (this.block !== undefined) at = Math.min(at, this.block.sinceMs + limits.headersMs);
       if (at === Number.POSITIVE_INFINITY) return timers.remove(this);

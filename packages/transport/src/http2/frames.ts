@@ -128,7 +128,8 @@ function onPing(connection: Connection, bytes: Buffer, start: number, flags: num
     if (connection.keepAlive.onPingAck(bytes[start] as number)) connection.confirmDrain();
     return;
   }
-  connection.output.frame(FrameType.PING, Flag.ACK, 0, bytes.subarray(start, start + 8));
+  if (connection.bandwidthPing.tryDelay(bytes, start, connection.nowMs)) connection.scheduleTimer();
+  else connection.output.frame(FrameType.PING, Flag.ACK, 0, bytes.subarray(start, start + 8));
   connection.scheduleFlush();
   if (connection.keepAlive.isPingTooMany(connection.nowMs)) {
     throw new LimitError("keepAliveMinPingMs", "too_many_pings");

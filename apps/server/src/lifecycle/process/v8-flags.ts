@@ -10,6 +10,10 @@ function fixedFlags({ fixed }: RuntimeSettings): string[] {
     ...ifKnownV8(
       // Large values then cause a collection when much memory is in use, and not after every few of them.
       "--external-memory-accounted-in-global-limit",
+      // A full collection would otherwise discard the shapes of short-lived objects, and all code that was optimized for
+      // them. V8's memory reducer would do so regardless, and the policy shrinks the heap itself.
+      "--retain-maps-for-n-gc=200",
+      "--memory-reducer-gc-count=0",
       "--minimum-invocations-after-ic-update=100",
       "--concurrent-maglev-max-threads=1",
       `--invocation-count-for-maglev=${fixed.maglevCalls}`,

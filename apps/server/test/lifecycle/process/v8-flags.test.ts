@@ -34,6 +34,24 @@ it("changes only four flags after the start", () => {
   ]);
 });
 
+it("keeps code that was optimized for short-lived objects through full collections", () => {
+  const script = `
+    import { flagWriter } from "${new URL("../../../dist/lifecycle/process/v8-flags.js", import.meta.url)}";
+    if (process.argv[1] === "set") flagWriter()(${JSON.stringify(settings)});
+    class Reader { constructor(at) { this.at = at; } }
+    const read = (reader) => reader.at;
+    %PrepareFunctionForOptimization(read);
+    const use = () => read(new Reader(1));
+    for (let i = 0; i < 20; i++) use();
+    %OptimizeFunctionOnNextCall(read);
+    use();
+    for (let i = 0; i < 10; i++) gc();
+    console.log(%ActiveTierIsTurbofan(read));`;
+  const flags = ["--allow-natives-syntax", "--expose-gc", "--input-type=module", "-e", script];
+  const isKept = (mode: string) => spawnSync(process.execPath, [...flags, mode], { encoding: "utf8" }).stdout;
+  expect([isKept("unset"), isKept("set")]).toEqual(["false\n", "true\n"]);
+});
+
 it("sets flags that V8 accepts, and that pause and resume the compilers", () => {
   const script = `
     import { flagWriter } from "${new URL("../../../dist/lifecycle/process/v8-flags.js", import.meta.url)}";

@@ -43,7 +43,7 @@ export class SimRuntimes {
         cpuMs: () => 0,
         activeMs: () => 0,
         cpuWaitMs: () => 0,
-        isThrottled: () => false,
+        wasThrottled: () => false,
         apply: () => {},
         boundBuffers: () => 0,
         release: () => {},

@@ -50,7 +50,7 @@ export function realRuntime(config: Config, { logger, cpuLimit, threads, onMemor
     },
     activeMs: () => performance.eventLoopUtilization().active,
     cpuWaitMs: () => Number(pollText("/proc/self/schedstat")?.split(" ")[1] ?? 0) / 1e6,
-    isThrottled: () => cpuLimit.isThrottled,
+    wasThrottled: () => cpuLimit.throttledShare() > 0,
     usedBytes: anonymousBytes,
     availableBytes: container.availableBytes,
     bufferBytes: () => readMemoryUsage().arrayBuffers,

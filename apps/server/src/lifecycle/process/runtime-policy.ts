@@ -15,8 +15,11 @@ export type LoadSample = Readonly<{
   /** How long the main thread has had work, and how long it has waited for a CPU. */
   activeMs: number;
   cpuWaitMs: number;
-  /** The container's CPU quota is slowing the process down. */
-  isThrottled: boolean;
+  /**
+   * The container's CPU quota has run out within the last minute. A shorter time would not do, because a pause is
+   * reported for some seconds, and a collection that is taken for the end of a load would cause the next one.
+   */
+  wasThrottled: boolean;
   /** The process is often stopped, as by its host. The kernel does not count that as a wait. */
   isStarved?: boolean;
   /** The process has just been stopped for a quarter of a second or more. */
@@ -56,9 +59,10 @@ export type Decision = Readonly<{
 
 type PolicyState = Readonly<{
   last: LoadSample;
-  /** A leaky bucket for each rate of `lightLoad`: the work that has exceeded it. */
-  excess: Readonly<Record<keyof typeof lightLoad, number>>;
-  /** The load counts as heavy until this time. */
+  /** A leaky bucket for each of `loadLimits`: the work that has exceeded its rate. */
+  excess: readonly number[];
+  /** The load is more than light until the first of these times, and heavy until the second. */
+  busyUntilMs: number;
   heavyUntilMs: number;
   /** Consecutive samples in which the main thread has waited for a CPU. */
   contendedSamples: number;
@@ -73,14 +77,18 @@ type PolicyState = Readonly<{
   neededBufferBytes: number;
 }>;
 
-/** A light load stays below these rates, apart from a burst such as the start of an API server. */
-const lightLoad = {
-  entries: { perMs: 0.15, burst: 400 },
-  cpuMs: { perMs: 0.5, burst: 600 },
-  // A member that gets little CPU time is saturated without reaching the other two.
-  activeMs: { perMs: 0.8, burst: 4000 },
-};
-const heavyLastsMs = 15_000;
+/**
+ * The rates above which a load is moderate or heavy, apart from a burst such as the start of an API server. A moderate
+ * load gets fewer collections, and a heavy one also keeps its caches and free memory.
+ */
+const loadLimits = [
+  { of: "entries", perMs: 0.15, burst: 400, isHeavy: false },
+  { of: "entries", perMs: 0.5, burst: 400, isHeavy: true },
+  { of: "cpuMs", perMs: 0.5, burst: 600, isHeavy: true },
+  // A member that gets little CPU time is saturated without reaching the other rates.
+  { of: "activeMs", perMs: 0.8, burst: 4000, isHeavy: true },
+] as const;
+const loadLastsMs = 15_000;
 /**
  * TurboFan needs up to 40 MB in each of two threads, and would take half of a saturated CPU. So while the main thread
  * waits for a CPU, TurboFan is enabled only in one of `contendedEvery` samples.
@@ -104,7 +112,7 @@ const lowUsageFraction = 0.45;
 /** @param state the state that the previous decision returned, or undefined for the first. */
 export function decideRuntime(limits: RuntimeLimits, phase: Phase, sample: LoadSample, state?: PolicyState): Decision {
   const next = withLoad(state ?? initialState(sample), sample);
-  const isHeavy = sample.atMs < next.heavyUntilMs;
+  const isBusy = sample.atMs < next.busyUntilMs;
   const hasSpace = limits.memoryBytes >= spareMemoryFromBytes;
   const fitsTurbofan = hasSpace && sample.usedBytes + turbofan.bytes <= limits.memoryBytes;
   // V8's defaults are 400 and 3,000 calls. Without a spare core, a compiler takes its CPU time from requests.
@@ -112,21 +120,22 @@ export function decideRuntime(limits: RuntimeLimits, phase: Phase, sample: LoadS
   const turbofanCalls = hasSpace && limits.millicores >= 2000 ? 1000 : 20_000;
   const settings = {
     fixed: { maglevCalls, turbofanCalls },
-    heapGrowthPercent: heapGrowthOf(limits, phase, sample, isHeavy),
-    growsYoungGeneration: hasSpace && (isHeavy || phase !== "running"),
+    heapGrowthPercent: heapGrowthOf(limits, phase, sample, isBusy),
+    growsYoungGeneration: hasSpace && (isBusy || phase !== "running"),
     runsTurbofan: fitsTurbofan && (phase === "opening" || next.contendedSamples % turbofan.contendedEvery === 0),
     defersCompilers: next.pausedSamples % compileEveryWhenPaused !== 0,
     collectsInSteps: limits.millicores < 500,
   };
-  // Memory is given back only under a light load, and at intervals.
-  const isDue = phase === "running" && !isHeavy && sample.atMs >= next.releaseAtMs;
+  // Memory is given back at intervals, unless the load is heavy.
+  const isDue = phase === "running" && sample.atMs >= Math.max(next.heavyUntilMs, next.releaseAtMs);
   return { settings, ...(isDue ? decideRelease(next, sample) : { action: "none", state: next }) };
 }
 
 function initialState(last: LoadSample): PolicyState {
   return {
     last,
-    excess: { entries: 0, cpuMs: 0, activeMs: 0 },
+    excess: [],
+    busyUntilMs: last.atMs,
     heavyUntilMs: last.atMs,
     contendedSamples: 0,
     pausedSamples: 0,
@@ -140,31 +149,33 @@ function initialState(last: LoadSample): PolicyState {
 
 function withLoad(state: PolicyState, sample: LoadSample): PolicyState {
   const { last } = state;
-  const next = { ...state, last: sample, excess: { ...state.excess } };
+  const next = { ...state, last: sample, excess: [...state.excess] };
   const isContended = sample.cpuWaitMs - last.cpuWaitMs > turbofan.waitShareMax * (sample.atMs - last.atMs);
   next.contendedSamples = isContended || sample.isStarved === true ? state.contendedSamples + 1 : 0;
-  next.pausedSamples = sample.wasPaused === true && !sample.isThrottled ? state.pausedSamples + 1 : 0;
+  next.pausedSamples = sample.wasPaused === true && !sample.wasThrottled ? state.pausedSamples + 1 : 0;
   // Frequent collections and emptied caches would take the little time that such a member has.
-  if (next.pausedSamples > 1) next.heavyUntilMs = next.collectAtMs = sample.atMs + heavyLastsMs;
-  for (const name of ["entries", "cpuMs", "activeMs"] as const) {
-    const { perMs, burst } = lightLoad[name];
-    const added = sample[name] - last[name] - perMs * (sample.atMs - last.atMs);
-    next.excess[name] = Math.min(Math.max(next.excess[name] + added, 0), burst);
-    // The end of a heavy load causes a full collection, so a pause within it does not earn a new burst.
-    if (next.excess[name] === burst || (last.atMs < state.heavyUntilMs && added > 0))
-      next.heavyUntilMs = next.collectAtMs = sample.atMs + heavyLastsMs;
+  const untilMs = sample.atMs + loadLastsMs;
+  if (next.pausedSamples > 1) next.heavyUntilMs = next.busyUntilMs = next.collectAtMs = untilMs;
+  for (const [at, { of, perMs, burst, isHeavy }] of loadLimits.entries()) {
+    const added = sample[of] - last[of] - perMs * (sample.atMs - last.atMs);
+    next.excess[at] = Math.min(Math.max((state.excess[at] ?? 0) + added, 0), burst);
+    // The end of a load causes a full collection, so a pause within it does not earn a new burst.
+    const continues = added > 0 && last.atMs < (isHeavy ? state.heavyUntilMs : state.busyUntilMs);
+    if (next.excess[at] < burst && !continues) continue;
+    next.busyUntilMs = next.collectAtMs = untilMs;
+    if (isHeavy) next.heavyUntilMs = untilMs;
   }
   return next;
 }
 
-function heapGrowthOf({ memoryBytes }: RuntimeLimits, phase: Phase, sample: LoadSample, isHeavy: boolean): number {
+function heapGrowthOf({ memoryBytes }: RuntimeLimits, phase: Phase, sample: LoadSample, isBusy: boolean): number {
   if (sample.usedBytes < memoryBytes * lowUsageFraction) {
     // Nearly all garbage is buffers then, and 35% would cause a full collection for every 10 MB of them.
     if (phase === "receiving-snapshot") return 150;
     if (sample.bytesPerKey >= 2048) return 70;
   }
   // More frequent collections save memory only where there is CPU time for them.
-  return isHeavy || phase !== "running" || sample.isThrottled ? 35 : 20;
+  return isBusy || phase !== "running" || sample.wasThrottled ? 35 : 20;
 }
 
 function decideRelease(state: PolicyState, sample: LoadSample): Omit<Decision, "settings"> {

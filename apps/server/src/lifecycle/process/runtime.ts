@@ -16,7 +16,7 @@ export type RuntimeHost = Omit<GuardedMemory, "evict"> &
     cpuMs(): number;
     /** The total time for which the main thread has waited for a CPU. */
     cpuWaitMs(): number;
-    isThrottled(): boolean;
+    wasThrottled(): boolean;
     apply(settings: RuntimeSettings): void;
     /** Returns the allocator's free memory to the system, without stopping the thread. */
     release(): void;
@@ -52,6 +52,11 @@ export class Runtime {
     this.#clock = ports.clock;
     this.guard = new MemoryGuard({ ...host, evict: () => this.#store?.evictCaches() }, ports);
     this.#decide();
+  }
+
+  /** Whether the main thread has waited for a CPU for much of the last sample. */
+  get isShortOfCpu(): boolean {
+    return (this.#policyState?.contendedSamples ?? 0) > 0;
   }
 
   /** Reports that the member is open. `cpuShortage` is read again at each sample. */
@@ -100,7 +105,7 @@ export class Runtime {
       cpuMs: host.cpuMs(),
       activeMs: host.activeMs(),
       cpuWaitMs: host.cpuWaitMs(),
-      isThrottled: host.isThrottled(),
+      wasThrottled: host.wasThrottled(),
       isStarved: this.#cpuShortage.isStarved === true,
       wasPaused: this.#cpuShortage.wasPaused === true,
       usedBytes: host.usedBytes(),

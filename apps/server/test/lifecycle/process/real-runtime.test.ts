@@ -2,7 +2,7 @@ import { getHeapSpaceStatistics } from "node:v8";
 import { collectGarbage } from "@quorate/common";
 import { expect, it, onTestFinished, vi } from "vitest";
 import { anonymousBytes } from "../../../src/ports/process-memory.js";
-import { collectInSteps } from "../../../src/lifecycle/process/real-runtime.js";
+import { collectInSteps, realRuntime } from "../../../src/lifecycle/process/real-runtime.js";
 
 const mebibyte = 2 ** 20;
 
@@ -36,4 +36,12 @@ it("has a figure when the system does not tell the resident size", () => {
   });
   onTestFinished(() => failing.mockRestore());
   expect(anonymousBytes()).toBeGreaterThan(0);
+});
+
+it("explains a pause by the CPU limit also after the throttling has ended", () => {
+  const after = (share: number) => {
+    const cpuLimit = { millicores: 100, isThrottled: false, throttledShare: () => share };
+    return realRuntime({} as never, { cpuLimit } as never).wasThrottled();
+  };
+  expect([after(0), after(0.01)]).toEqual([false, true]);
 });

@@ -24,7 +24,7 @@ function start(given = {}) {
       cpuMs: () => done.cpuMs,
       activeMs: () => done.activeMs,
       cpuWaitMs: () => done.cpuWaitMs,
-      isThrottled: () => host.millicores < 1000,
+      wasThrottled: () => host.millicores < 1000,
       apply: (settings) => applied.push(settings),
       release: () => actions.push("release"),
       reclaim: () => actions.push("reclaim"),
@@ -118,7 +118,7 @@ describe("the settings", () => {
     const { open, run } = start();
     open();
     for (const entries of [2000, ...Array(20).fill(400)])
-      expect([await run(0.5, { entries }), await run(5)]).toEqual([[], []]);
+      expect([await run(0.5, { entries: 4 * entries }), await run(5)]).toEqual([[], []]);
     expect(await run(11)).toEqual(["collect"]);
   });
 
@@ -168,6 +168,17 @@ describe("memory is returned", () => {
     expect(await run(30)).toEqual([]);
     host.used = 150;
     expect(await run(100)).toEqual(releases(8));
+  });
+
+  it("under a moderate load too, but without a full collection, and not under a heavy one", async () => {
+    const actionsAt = async (entries: number) => {
+      const { open, run, applied } = start();
+      open();
+      return [await run(200, { entries, cpuMs: 350 }), applied.at(-1)?.heapGrowthPercent];
+    };
+    expect(await actionsAt(100)).toEqual([[...releases(8), "collect", ...releases(7)], 20]);
+    expect(await actionsAt(400)).toEqual([releases(8), 35]);
+    expect(await actionsAt(800)).toEqual([[], 35]);
   });
 
   it("when buffers have accumulated, but not for those that are needed", async () => {

@@ -107,6 +107,10 @@ export class SimWorld {
             // The tokens of drawn clients expire during their faults.
             ...(this.setting.clientsSeed !== undefined && { tokens: new SimpleTokens({ ttlMs: 4000 }, world) }),
             memory: this.setting.hasMemoryPressure ? this.runtimes.start(world.clock, this.random.fork()) : undefined,
+            // In runs with drawn limits, each member is short of CPU time for one second in three.
+            ...(this.setting.limitsSeed !== undefined && {
+              isShortOfCpu: () => (Math.floor(this.nowMs() / 1000) + Number(world.member % 3n)) % 3 === 0,
+            }),
             ...this.archive?.portsOf(world),
             ...this.witness?.portsOf(world),
           });

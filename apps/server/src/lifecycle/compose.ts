@@ -315,6 +315,7 @@ class ServingMember implements RunningMember {
       cpuLimit: this.#cpuLimit,
       workTime: measureWorkTime(),
       threadUsage: readThreadUsage,
+      isShortOfCpu: () => this.#runtime?.isShortOfCpu === true,
       memoryGauge: {
         pressure: () => this.#runtime?.guard.pressure ?? "none",
         unsentBytes: () => this.#listeners.clients.unsentBytes(),

@@ -113,6 +113,8 @@ export type MemberPorts = Readonly<{
   workTime?: WorkTime | undefined;
   /** Reports the main thread's use of the CPU. Absent: only late ticks show a shortage of CPU time. */
   threadUsage?: (() => ThreadUsage) | undefined;
+  /** Whether the main thread has recently waited for a CPU for much of the time. */
+  isShortOfCpu?: (() => boolean) | undefined;
   /** Persists the time and user of revisions across restarts. Absent: they are kept only in memory. */
   revisionMetadataFile?: RotatingFile | undefined;
   /** Whether the disk has enough free space for writes. Absent: always. */

@@ -314,6 +314,8 @@ export type CorePorts = Readonly<{
   workTime?: WorkTime | undefined;
   /** Absent: only late ticks show a shortage of CPU time. */
   threadUsage?: (() => ThreadUsage) | undefined;
+  /** Whether the main thread has recently waited for a CPU for much of the time. */
+  isShortOfCpu?: (() => boolean) | undefined;
   /** Persists revision metadata (time and user) across restarts. Absent: it is kept in memory only. */
   revisionMetadataFile?: RotatingFile | undefined;
   /** The loaded certificates and those of recent clients. Absent: there are none. */

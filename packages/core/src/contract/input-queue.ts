@@ -16,6 +16,7 @@ const roundsMax = 64;
  */
 export class InputQueue {
   readonly #atIterationEnd: Turn;
+  readonly #isShortOfCpu: (() => boolean) | undefined;
   #stepInputs: ((inputs: readonly RaftInput[]) => boolean) | undefined;
   #mayStepEarly: () => boolean = () => false;
   #inputs: RaftInput[] = [];
@@ -23,8 +24,9 @@ export class InputQueue {
   #isRunning = false;
   #isStopped = false;
 
-  constructor(ports: { turn: Turn }) {
+  constructor(ports: { turn: Turn; isShortOfCpu?: (() => boolean) | undefined }) {
     this.#atIterationEnd = ports.turn;
+    this.#isShortOfCpu = ports.isShortOfCpu;
   }
 
   /**
@@ -50,10 +52,12 @@ export class InputQueue {
   /**
    * Queues inputs that arrived together.
    * @param after "read" for inputs that a peer has already batched. They are stepped after the current socket read,
-   * unless other inputs are already waiting for the end of the iteration.
+   * unless other inputs are already waiting for the end of the iteration. A member that is short of CPU time first reads
+   * its other sockets, because each round of Raft costs it and its peers a sync and several messages.
    */
   pushAll(inputs: readonly RaftInput[], after?: "read"): void {
-    if (after !== undefined && !this.#isScheduled && !this.#isStopped) this.#schedule(after);
+    if (after !== undefined && !this.#isScheduled && !this.#isStopped)
+      this.#schedule(this.#isShortOfCpu?.() === true ? undefined : after);
     for (let i = 0; i < inputs.length; i++) this.push(inputs[i] as RaftInput);
   }
 

@@ -87,6 +87,12 @@ const bypassShare = 1 / 8;
  * to detect this.
  */
 const evenLoad = { window: 32, work: 4 };
+/**
+ * In minimum windows: the smallest window of a member that is short of CPU time, up to so many writes and bytes. Latency
+ * then rises whatever is in flight. The window would shrink to a few writes for each round, and the queue would grow for
+ * seconds.
+ */
+const shortOfCpu = { window: 32, writes: 128, bytes: 512 * 1024 };
 /** Memory of a waiting call, beside its entry. */
 const callBytes = 256;
 const bytesMaxDefault = 256 * 1024 * 1024;
@@ -115,6 +121,7 @@ export class WriteQueue implements RequestOwner {
   readonly isAbandonable = true;
   readonly #dependencies: Dependencies;
   readonly #clock: Clock;
+  readonly #isShortOfCpu: (() => boolean) | undefined;
   readonly #queue: FairQueue<QueuedWrite>;
   /** The position in `#queue` of each waiting write, by its serial. */
   readonly #tickets = new IdMap<Ticket<QueuedWrite>>();
@@ -147,10 +154,11 @@ export class WriteQueue implements RequestOwner {
   constructor(
     dependencies: Dependencies,
     options: Pick<CoreOptions, "raft" | "limits" | "memory" | "store" | "scheduling">,
-    ports: { clock: Clock },
+    ports: { clock: Clock; isShortOfCpu?: (() => boolean) | undefined },
   ) {
     this.#dependencies = dependencies;
     this.#clock = ports.clock;
+    this.#isShortOfCpu = ports.isShortOfCpu;
     this.#windowMsMin = schedulingOf(options).writeWindowMs;
     this.#queue = new FairQueue(this.#windowMsMin * quantumShare);
     dependencies.scheduler.writes = this.#queue;
@@ -236,13 +244,19 @@ export class WriteQueue implements RequestOwner {
    * empty.
    */
   advance(): void {
-    if (this.#inFlightMs > this.#window.sizeMs / 2) return;
+    if (this.#inFlightMs > this.#windowMs / 2) return;
     this.#bypassedMs = 0;
     this.#fillWindow();
   }
 
   get #window(): WriteWindow {
     return this.#balance.isEven ? this.#wideWindow : this.#narrowWindow;
+  }
+
+  get #windowMs(): number {
+    const { sizeMs } = this.#window;
+    const isFew = this.#inFlightCount < shortOfCpu.writes && this.#inFlightBytes < shortOfCpu.bytes;
+    return isFew && this.#isShortOfCpu?.() === true ? Math.max(sizeMs, shortOfCpu.window * this.#windowMsMin) : sizeMs;
   }
 
   #fillWindow(): void {
@@ -322,7 +336,7 @@ export class WriteQueue implements RequestOwner {
     if (this.#isThrottled(nowMs)) return false;
     if (this.#oldest === undefined) return true;
     if (this.#inFlightBytes >= this.#bytesMax / 2) return this.#mayBeLost(nowMs);
-    const excessMs = this.#inFlightMs - this.#window.sizeMs;
+    const excessMs = this.#inFlightMs - this.#windowMs;
     if (excessMs < 0 && this.#inFlightCount < inFlightMax.window) return true;
     if (this.#dependencies.progress.backlog > 0) return false;
     if (this.#mayBeLost(nowMs)) return true;

@@ -29,6 +29,16 @@ describe("InputQueue", () => {
     expect(rounds).toEqual([["tick", "campaign", "tick"]]);
   });
 
+  it.each([
+    [false, "read"],
+    [true, undefined],
+  ])("steps a peer's batch after its read, unless the member is short of CPU time (%s)", (isShort, expected) => {
+    const turns: unknown[] = [];
+    const inputQueue = new InputQueue({ turn: (_, after) => void turns.push(after), isShortOfCpu: () => isShort });
+    inputQueue.pushAll([tick], "read");
+    expect(turns).toEqual([expected]);
+  });
+
   it("buffers inputs until it is opened", () => {
     const { inbox: inputQueue, turns, rounds, take } = buildInputQueue();
     inputQueue.push(tick);

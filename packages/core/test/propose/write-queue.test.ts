@@ -6,7 +6,7 @@ import { createFlow } from "../../src/schedule/flows.js";
 const requestTimeoutMs = 7000;
 
 /** A queue whose time and apply the test controls. A simulated cluster's apply takes no time. */
-function openQueue() {
+function openQueue({ isShortOfCpu = false } = {}) {
   const [scheduler, applied] = [{ recentMs: 0, workTime: (ms: number) => ms, writesDequeued() {} }, { index: 0 }];
   const proposed: number[] = [];
   const parts = {
@@ -20,7 +20,7 @@ function openQueue() {
   };
   const options = { raft: { heartbeatMs: 100 }, limits: { requestTimeoutMs }, store: {} };
   const clock = { monotonicMs: () => scheduler.recentMs };
-  const queue = new WriteQueue(parts as never, options as never, { clock } as never);
+  const queue = new WriteQueue(parts as never, options as never, { clock, isShortOfCpu: () => isShortOfCpu } as never);
   let serial = 0;
   const writer = (id: number, entry: Uint8Array) => {
     const flow = createFlow({ id, address: "a", certificateName: "", userAgent: "" });
@@ -30,8 +30,14 @@ function openQueue() {
 }
 
 /** A burst beside a light writer, in rounds of a sync and an apply. */
-function runBurst(given: { writes: number; bytes: number; applyMs: number; syncMs: (writes: number) => number }) {
-  const { queue, scheduler, applied, proposed, writer } = openQueue();
+function runBurst(given: {
+  writes: number;
+  bytes: number;
+  applyMs: number;
+  syncMs: (writes: number) => number;
+  isShortOfCpu?: boolean;
+}) {
+  const { queue, scheduler, applied, proposed, writer } = openQueue(given);
   const [heavy, light] = [writer(1, new Uint8Array(given.bytes)), writer(2, new Uint8Array(1))];
   for (let i = 0; i < given.writes; i++) heavy();
   let largestBatch = 0;
@@ -62,6 +68,41 @@ it("does not idle behind a slow disk until queued writes time out", () => {
 it("keeps the pipeline short when overdue writes wait for bandwidth", () => {
   const { largestBatch } = runBurst({ writes: 150, bytes: 1e6, applyMs: 0.5, syncMs: (writes) => 1 + 40 * writes });
   expect(largestBatch).toBeLessThanOrEqual(4);
+});
+
+it("keeps up with a steady load when a shortage of CPU time lengthens every round", () => {
+  const longestQueue = (isShortOfCpu: boolean): number => {
+    const { queue, scheduler, applied, proposed, writer } = openQueue({ isShortOfCpu });
+    const [heavy, light] = [writer(1, new Uint8Array(2000)), writer(2, new Uint8Array(1))];
+    let longest = 0;
+    for (let round = 0; round < 130; round++) {
+      const roundMs = round < 100 ? 5 : 100;
+      // 400 writes a second.
+      for (let i = 0; i < 0.4 * roundMs; i++) heavy();
+      if (scheduler.recentMs % 100 === 0) light();
+      const batch = proposed.splice(0).map((one) => queue.find(one) as QueuedWrite);
+      scheduler.recentMs += roundMs;
+      for (const write of batch) {
+        applied.index++;
+        queue.applied(write, 0.15, scheduler.recentMs, 0);
+      }
+      queue.advance();
+      longest = Math.max(longest, queue.size);
+    }
+    return longest;
+  };
+  expect(longestQueue(false)).toBeGreaterThan(200);
+  expect(longestQueue(true)).toBeLessThan(40);
+});
+
+it("adds only a few small writes to the window for that shortage", () => {
+  const proposedOf = (bytes: number): number => {
+    const { proposed, writer } = openQueue({ isShortOfCpu: true });
+    const write = writer(1, new Uint8Array(bytes));
+    for (let i = 0; i < 200; i++) write();
+    return proposed.length;
+  };
+  expect([proposedOf(100), proposedOf(65_536), proposedOf(1e6)]).toEqual([128, 8, 1]);
 });
 
 it("learns from a few expensive writes in a row, and not from a single one", () => {

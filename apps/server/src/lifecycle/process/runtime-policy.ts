@@ -54,6 +54,8 @@ export type Decision = Readonly<{
   settings: RuntimeSettings;
   /** `release` returns caches and free memory to the system. `collect` also runs a full collection, in steps. */
   action: "none" | "release" | "collect";
+  /** The main thread has waited for a CPU for much of the time since the last sample. */
+  isShortOfCpu: boolean;
   state: PolicyState;
 }>;
 
@@ -64,8 +66,8 @@ type PolicyState = Readonly<{
   /** The load is more than light until the first of these times, and heavy until the second. */
   busyUntilMs: number;
   heavyUntilMs: number;
-  /** Consecutive samples in which the main thread has waited for a CPU. */
-  contendedSamples: number;
+  /** Consecutive samples in which the member was starved. */
+  starvedSamples: number;
   /** Consecutive samples after a long pause that no CPU limit explains. */
   pausedSamples: number;
   /** When the next full collection and the next release of memory are due, and until when releases are repeated. */
@@ -89,11 +91,10 @@ const loadLimits = [
   { of: "activeMs", perMs: 0.8, burst: 4000, isHeavy: true },
 ] as const;
 const loadLastsMs = 15_000;
-/**
- * TurboFan needs up to 40 MB in each of two threads, and would take half of a saturated CPU. So while the main thread
- * waits for a CPU, TurboFan is enabled only in one of `contendedEvery` samples.
- */
-const turbofan = { bytes: 96 * mebibyte, waitShareMax: 0.2, contendedEvery: 8 };
+/** TurboFan needs up to 40 MB in each of two threads. A starved member runs it only in one of `starvedEvery` samples. */
+const turbofan = { bytes: 96 * mebibyte, starvedEvery: 8 };
+/** A member is short of CPU time while its main thread waits for a CPU for more than this share of the time. */
+const waitShareMax = 0.2;
 /**
  * If the process is paused repeatedly, the compilers would take as much time as the requests. They then run only in
  * one of this many samples, which still optimizes the functions that are called often.
@@ -122,13 +123,15 @@ export function decideRuntime(limits: RuntimeLimits, phase: Phase, sample: LoadS
     fixed: { maglevCalls, turbofanCalls },
     heapGrowthPercent: heapGrowthOf(limits, phase, sample, isBusy),
     growsYoungGeneration: hasSpace && (isBusy || phase !== "running"),
-    runsTurbofan: fitsTurbofan && (phase === "opening" || next.contendedSamples % turbofan.contendedEvery === 0),
+    runsTurbofan: fitsTurbofan && (phase === "opening" || next.starvedSamples % turbofan.starvedEvery === 0),
     defersCompilers: next.pausedSamples % compileEveryWhenPaused !== 0,
     collectsInSteps: limits.millicores < 500,
   };
   // Memory is given back at intervals, unless the load is heavy.
   const isDue = phase === "running" && sample.atMs >= Math.max(next.heavyUntilMs, next.releaseAtMs);
-  return { settings, ...(isDue ? decideRelease(next, sample) : { action: "none", state: next }) };
+  const last = state?.last ?? sample;
+  const isShortOfCpu = sample.cpuWaitMs - last.cpuWaitMs > waitShareMax * (sample.atMs - last.atMs);
+  return { settings, isShortOfCpu, ...(isDue ? decideRelease(next, sample) : { action: "none", state: next }) };
 }
 
 function initialState(last: LoadSample): PolicyState {
@@ -137,7 +140,7 @@ function initialState(last: LoadSample): PolicyState {
     excess: [],
     busyUntilMs: last.atMs,
     heavyUntilMs: last.atMs,
-    contendedSamples: 0,
+    starvedSamples: 0,
     pausedSamples: 0,
     collectAtMs: last.atMs + collectAfterStartMs,
     releaseAtMs: last.atMs + release.everyMs,
@@ -150,8 +153,7 @@ function initialState(last: LoadSample): PolicyState {
 function withLoad(state: PolicyState, sample: LoadSample): PolicyState {
   const { last } = state;
   const next = { ...state, last: sample, excess: [...state.excess] };
-  const isContended = sample.cpuWaitMs - last.cpuWaitMs > turbofan.waitShareMax * (sample.atMs - last.atMs);
-  next.contendedSamples = isContended || sample.isStarved === true ? state.contendedSamples + 1 : 0;
+  next.starvedSamples = sample.isStarved === true ? state.starvedSamples + 1 : 0;
   next.pausedSamples = sample.wasPaused === true && !sample.wasThrottled ? state.pausedSamples + 1 : 0;
   // Frequent collections and emptied caches would take the little time that such a member has.
   const untilMs = sample.atMs + loadLastsMs;
@@ -178,7 +180,7 @@ function heapGrowthOf({ memoryBytes }: RuntimeLimits, phase: Phase, sample: Load
   return isBusy || phase !== "running" || sample.wasThrottled ? 35 : 20;
 }
 
-function decideRelease(state: PolicyState, sample: LoadSample): Omit<Decision, "settings"> {
+function decideRelease(state: PolicyState, sample: LoadSample): Pick<Decision, "action" | "state"> {
   const { atMs, usedBytes } = sample;
   const bufferBytes = sample.bufferBytes();
   const hasGarbage = atMs >= state.collectAtMs || bufferBytes - state.neededBufferBytes >= garbageBytesMin;

@@ -37,6 +37,8 @@ const recountAfterBytes = 64 * 1024 * 1024;
  */
 export class Runtime {
   readonly guard: MemoryGuard;
+  /** Whether the main thread has waited for a CPU for much of the last sample. */
+  isShortOfCpu = false;
   readonly #host: RuntimeHost;
   readonly #clock: Clock;
   #store: Store | undefined;
@@ -52,11 +54,6 @@ export class Runtime {
     this.#clock = ports.clock;
     this.guard = new MemoryGuard({ ...host, evict: () => this.#store?.evictCaches() }, ports);
     this.#decide();
-  }
-
-  /** Whether the main thread has waited for a CPU for much of the last sample. */
-  get isShortOfCpu(): boolean {
-    return (this.#policyState?.contendedSamples ?? 0) > 0;
   }
 
   /** Reports that the member is open. `cpuShortage` is read again at each sample. */
@@ -112,8 +109,9 @@ export class Runtime {
       bufferBytes: host.bufferBytes,
       bytesPerKey: store === undefined ? 0 : this.#bytesPerKey(store),
     };
-    const { settings, action, state: policyState } = decideRuntime(limits, phase, sample, this.#policyState);
-    this.#policyState = policyState;
+    const { settings, action, isShortOfCpu, state } = decideRuntime(limits, phase, sample, this.#policyState);
+    this.#policyState = state;
+    this.isShortOfCpu = isShortOfCpu;
     host.apply(settings);
     this.guard.configure(limits.memoryBytes, {
       collectsInSteps: settings.collectsInSteps,

@@ -122,18 +122,17 @@ describe("the settings", () => {
     expect(await run(11)).toEqual(["collect"]);
   });
 
-  it("give TurboFan a small part of the time while the main thread waits for a CPU, but does not pause it under a light load", async () => {
-    const { applied, open, run } = start();
+  it("tell the core while the main thread waits for a CPU", async () => {
+    const { runtime, open, run } = start();
     open();
-    const runs = async (cpuWaitMs: number, activeMs = 600) => {
-      applied.length = 0;
-      await run(20, { cpuWaitMs, activeMs });
-      return applied.filter(({ runsTurbofan }) => runsTurbofan).length / applied.length;
+    const isShortAt = async (cpuWaitMs: number) => {
+      await run(1, { cpuWaitMs });
+      return runtime.isShortOfCpu;
     };
-    expect([await runs(500), await runs(100), await runs(0, 50)]).toEqual([1 / 8, 1, 1]);
+    expect([await isShortAt(150), await isShortAt(250), await isShortAt(0)]).toEqual([false, true, false]);
   });
 
-  it("give it as little while the member is starved, although the kernel reports no wait", async () => {
+  it("give TurboFan a small part of the time while the member is starved", async () => {
     const { applied, open, run } = start();
     open({ isStarved: true });
     applied.length = 0;

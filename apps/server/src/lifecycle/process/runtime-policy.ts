@@ -35,8 +35,8 @@ export type LoadSample = Readonly<{
 export type Phase = "opening" | "receiving-snapshot" | "running";
 
 export type RuntimeSettings = Readonly<{
-  /** Set only at the start: the call counts at which a function is optimized. */
-  fixed: Readonly<{ maglevCalls: number; turbofanCalls: number }>;
+  /** Set only at the start: the number of calls after which TurboFan optimizes a function. */
+  turbofanCalls: number;
   /** How far the heap and its buffers grow beyond what is live before a full collection. */
   heapGrowthPercent: number;
   growsYoungGeneration: boolean;
@@ -116,11 +116,9 @@ export function decideRuntime(limits: RuntimeLimits, phase: Phase, sample: LoadS
   const isBusy = sample.atMs < next.busyUntilMs;
   const hasSpace = limits.memoryBytes >= spareMemoryFromBytes;
   const fitsTurbofan = hasSpace && sample.usedBytes + turbofan.bytes <= limits.memoryBytes;
-  // V8's defaults are 400 and 3,000 calls. Without a spare core, a compiler takes its CPU time from requests.
-  const maglevCalls = limits.millicores >= 200 ? 400 : 4000;
-  const turbofanCalls = hasSpace && limits.millicores >= 2000 ? 1000 : 20_000;
   const settings = {
-    fixed: { maglevCalls, turbofanCalls },
+    // V8's default is 3,000 calls. Without a spare core, the compiler takes its CPU time from requests.
+    turbofanCalls: hasSpace && limits.millicores >= 2000 ? 1000 : 20_000,
     heapGrowthPercent: heapGrowthOf(limits, phase, sample, isBusy),
     growsYoungGeneration: hasSpace && (isBusy || phase !== "running"),
     runsTurbofan: fitsTurbofan && (phase === "opening" || next.starvedSamples % turbofan.starvedEvery === 0),

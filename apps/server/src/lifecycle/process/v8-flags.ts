@@ -2,7 +2,7 @@ import { setFlagsFromString } from "node:v8";
 import { ifKnownV8 } from "@quorate/common/internal";
 import type { RuntimeSettings } from "./runtime-policy.js";
 
-function fixedFlags({ fixed }: RuntimeSettings): string[] {
+function fixedFlags({ turbofanCalls }: RuntimeSettings): string[] {
   return [
     "--expose-gc",
     // Once requests have survived collections in a queue, V8 would allocate all later ones in the old generation.
@@ -15,9 +15,7 @@ function fixedFlags({ fixed }: RuntimeSettings): string[] {
       "--retain-maps-for-n-gc=200",
       "--memory-reducer-gc-count=0",
       "--minimum-invocations-after-ic-update=100",
-      "--concurrent-maglev-max-threads=1",
-      `--invocation-count-for-maglev=${fixed.maglevCalls}`,
-      `--invocation-count-for-turbofan=${fixed.turbofanCalls}`,
+      `--invocation-count-for-turbofan=${turbofanCalls}`,
     ),
   ];
 }

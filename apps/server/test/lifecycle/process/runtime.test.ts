@@ -71,7 +71,7 @@ function start(given = {}) {
 describe("the settings", () => {
   it("follow a small limit before the log is replayed, and the guard runs then", async () => {
     const { applied, run } = start({ limit: 128, millicores: 100, used: 105 });
-    expect(applied).toMatchObject([{ runsTurbofan: false, growsYoungGeneration: false, fixed: { maglevCalls: 4000 } }]);
+    expect(applied).toMatchObject([{ runsTurbofan: false, growsYoungGeneration: false, turbofanCalls: 20_000 }]);
     expect(await run(1)).toEqual(["collect"]);
   });
 

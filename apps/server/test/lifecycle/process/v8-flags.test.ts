@@ -4,7 +4,7 @@ import { expect, it } from "vitest";
 import { flagWriter } from "../../../src/lifecycle/process/v8-flags.js";
 
 const settings = {
-  fixed: { maglevCalls: 100, turbofanCalls: 1000 },
+  turbofanCalls: 1000,
   heapGrowthPercent: 35,
   growsYoungGeneration: true,
   runsTurbofan: true,
@@ -20,12 +20,11 @@ it("changes only four flags after the start", () => {
   const flags: string[] = [];
   const write = flagWriter((flag) => flags.push(flag));
   write(settings);
-  expect(flags.splice(0)).toContain("--invocation-count-for-maglev=100");
+  expect(flags.splice(0)).toContain("--invocation-count-for-turbofan=1000");
   write(settings);
   expect(flags).toEqual([]);
-  const fixed = { maglevCalls: 1, turbofanCalls: 1 };
   const paused = { runsTurbofan: false, defersCompilers: true };
-  write({ fixed, heapGrowthPercent: 20, growsYoungGeneration: false, ...paused, collectsInSteps: true });
+  write({ turbofanCalls: 1, heapGrowthPercent: 20, growsYoungGeneration: false, ...paused, collectsInSteps: true });
   expect(flags).toEqual([
     "--heap-growing-percent=20",
     "--semi-space-growth-factor=1",

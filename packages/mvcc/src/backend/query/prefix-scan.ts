@@ -4,9 +4,10 @@ import { PrefixIndex } from "../../record/prefix-index.js";
 import { parseRecord } from "../../record/record.js";
 import { addRecord, type SpaceSums } from "../../record/space-sums.js";
 import { readState } from "../format/backend-state.js";
-import { type Connection, limitParameter, rowKind } from "../format/schema.js";
+import { type Connection, rowKind } from "../format/schema.js";
 import { reportGarbage } from "../threads/garbage.js";
 import { HistoryScan, type ScannedRow } from "./history-scan.js";
+import { concatenateSql, isPlaceholder, recordOrPlaceholderSql, rowIdOfPlaceholder } from "./large-records.js";
 import { prepareProbe, rowIdOfRevision } from "./row-id-search.js";
 import { valueBytesAt } from "./usage-scan.js";
 
@@ -20,8 +21,13 @@ export type PrefixQuery = Readonly<
 
 const sliceRows = 1024;
 const sliceBytesMax = 1024 * 1024;
+/** Larger records are read one at a time, which bounds the concatenation of a slice. */
+const joinedBytesMax = 2048;
 
-type Statements = Readonly<{ db: Connection; history: HistoryScan; changes: Statement; row: Statement }>;
+type Statements = Readonly<
+  { db: Connection; history: HistoryScan } & Record<"superseded" | "deletions" | "row", Statement>
+>;
+type LargeRow = Readonly<{ rowId: number; kind: number }>;
 
 /** Sums the space of rows by key prefix, in slices between which the file may be written and rewritten. */
 export class PrefixScan {
@@ -31,8 +37,8 @@ export class PrefixScan {
   readonly #endRowId: number;
   #statements: Statements;
   #nextRowId = 0;
-  /** The obsolete rows that have been found but not read yet. The ID of a deletion is negated. */
-  readonly #obsolete: number[] = [];
+  /** The obsolete rows that have been found but not read yet. */
+  readonly #large: LargeRow[] = [];
 
   constructor(db: Connection, query: PrefixQuery) {
     this.#query = query;
@@ -65,34 +71,41 @@ export class PrefixScan {
     return this.#nextRowId > first;
   }
 
-  #countObsolete(revisions: Readonly<{ from: number; to: number }>): boolean {
-    if (this.#obsolete.length === 0 && !this.#findObsolete(revisions)) return false;
-    // These rows are scattered, so a lookup of each is cheaper than a slice of the history around it.
+  /** Applies the rule of `Compactor` to the next changes. */
+  #countObsolete({ from, to }: Readonly<{ from: number; to: number }>): boolean {
+    if (this.#large.length > 0) this.#countLarge();
+    else if (this.#nextRowId < this.#endRowId) {
+      const { superseded, deletions } = this.#statements;
+      const [first, end] = [this.#nextRowId, Math.min(this.#nextRowId + sliceRows, this.#endRowId)];
+      this.#countJoined(superseded.get(first, end, from) as Uint8Array | null, rowKind.put);
+      this.#countJoined(deletions.get(first, end, to) as Uint8Array | null, rowKind.deletion);
+      this.#nextRowId = end;
+    }
+    return this.#large.length > 0 || this.#nextRowId < this.#endRowId;
+  }
+
+  #countJoined(bytes: Uint8Array | null, kind: number): void {
+    if (bytes === null) return;
+    const { starts, ends } = this.#statements.history.decoder.split(bytes);
+    for (let at = 0; at < starts.length; at++) {
+      const [start, end] = [starts[at] as number, ends[at] as number];
+      const keyless = bytes[start + 1] === 0 && bytes.subarray(start, end);
+      if (keyless && isPlaceholder(keyless)) this.#large.push({ rowId: rowIdOfPlaceholder(keyless), kind });
+      else this.#count({ kind, bytes, start, end });
+    }
+    reportGarbage(bytes.length);
+  }
+
+  #countLarge(): void {
     const { history, row } = this.#statements;
     let readBytes = 0;
-    while (this.#obsolete.length > 0 && readBytes < sliceBytesMax) {
-      const rowId = this.#obsolete.pop() as number;
-      const bytes = row.get(Math.abs(rowId)) as Uint8Array | undefined;
-      if (bytes === undefined) continue;
+    while (this.#large.length > 0 && readBytes < sliceBytesMax) {
+      const { rowId, kind } = this.#large.pop() as LargeRow;
+      const bytes = (row.get(rowId) as Uint8Array | undefined) ?? new Uint8Array(0);
       readBytes += bytes.length;
-      const kind = rowId < 0 ? rowKind.deletion : rowKind.put;
       this.#count({ kind, bytes, start: 0, end: history.decoder.verify(bytes) });
     }
     reportGarbage(readBytes);
-    return true;
-  }
-
-  /** Applies the rule of `Compactor` to the next changes. @returns false if there are none. */
-  #findObsolete({ from, to }: Readonly<{ from: number; to: number }>): boolean {
-    type Change = [rowId: number, main: number, kind: number, previous: number | null];
-    const changes = this.#statements.changes.all(this.#nextRowId, this.#endRowId, sliceRows) as Change[];
-    for (const [rowId, main, kind, previous] of changes) {
-      if (previous !== null && main > from) this.#obsolete.push(previous);
-      if (kind === rowKind.deletion && main < to) this.#obsolete.push(-rowId);
-      this.#nextRowId = rowId + 1;
-    }
-    this.#obsolete.sort((a, b) => Math.abs(b) - Math.abs(a));
-    return changes.length > 0;
   }
 
   #count(row: Pick<ScannedRow, "kind" | "bytes" | "start" | "end">): void {
@@ -106,7 +119,15 @@ export class PrefixScan {
 }
 
 function prepareScan(db: Connection): Statements {
-  const changes = `SELECT seq, main, kind, previous FROM history WHERE seq >= ? AND seq < ? ORDER BY seq ${limitParameter}`;
-  const row = db.prepare("SELECT record FROM history WHERE seq = ?").pluck();
-  return { db, history: new HistoryScan(db), changes: db.prepare(changes).raw(), row };
+  const record = recordOrPlaceholderSql({ size: "NULL" }, "1", String(joinedBytesMax));
+  const joined = (condition: string): Statement =>
+    db.prepare(`SELECT ${concatenateSql(record)} FROM history h WHERE ${condition}`).pluck();
+  const inSlice = "seq >= ? AND seq < ?";
+  return {
+    db,
+    history: new HistoryScan(db),
+    superseded: joined(`seq IN (SELECT previous FROM history WHERE ${inSlice} AND main > ?)`),
+    deletions: joined(`${inSlice} AND kind = ${rowKind.deletion} AND main < ?`),
+    row: db.prepare("SELECT record FROM history WHERE seq = ?").pluck(),
+  };
 }

@@ -6,9 +6,16 @@ import { type MemberStore, PrefixIndex } from "@quorate/mvcc/internal";
 export type Limits = Readonly<{ bytes: number; keys: number }>;
 
 /** The quota of a prefix, which is a latin1 string. The object outlasts changes, and a removal makes it `unlimited`. */
-export type Quota = { readonly prefix: string; limits: Limits };
+export type Quota = {
+  readonly prefix: string;
+  limits: Limits;
+  /** The most that this member's unapplied writes can add. */
+  readonly inFlight: { bytes: number; keys: number };
+};
 
 export const unlimited: Limits = { bytes: Infinity, keys: Infinity };
+
+export const newQuota = (prefix: string): Quota => ({ prefix, limits: unlimited, inFlight: { bytes: 0, keys: 0 } });
 
 export const quotedPrefix = ({ prefix }: Pick<Quota, "prefix">): string => quoteGoBytes(Buffer.from(prefix, "latin1"));
 
@@ -33,7 +40,7 @@ export class QuotaTable {
     this.#mvcc = mvcc;
     namedValues.watch("quota", (prefixes) => {
       for (const prefix of prefixes) {
-        const quota = this.#quotas.getOrInsert(prefix, { prefix, limits: unlimited });
+        const quota = this.#quotas.getOrInsertComputed(prefix, newQuota);
         const row = namedValues.get("quota", prefix);
         quota.limits = row === undefined ? unlimited : decodeLimits(row.value);
         if (row === undefined) this.#quotas.delete(prefix);

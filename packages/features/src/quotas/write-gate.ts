@@ -1,8 +1,8 @@
 import type { CoreView } from "@quorate/core";
 import type { GuardedWrite, RequestOwner } from "@quorate/core/contract";
 import type { Fault } from "@quorate/state-machine";
-import type { Demands } from "./demand.js";
-import { type Quota, type QuotaTable, unlimited } from "./quota-table.js";
+import type { Demand, Demands } from "./demand.js";
+import { newQuota, type Quota, type QuotaTable } from "./quota-table.js";
 import { type Verdict, type Write, WriteJudge } from "./write-judge.js";
 
 type Core = CoreView<
@@ -125,14 +125,14 @@ export class WriteGate implements RequestOwner {
   #decideInTurn(write: Write, isCurrent: boolean): Verdict {
     const verdict = this.#judge.decide(write, isCurrent);
     if (verdict.kind !== "propose" || this.#queues.size === 0) return verdict;
-    const quota = write.demands.keys().find((one) => this.#queues.has(one));
+    const quota = write.demands.find((one) => this.#queues.has(one.quota))?.quota;
     return quota === undefined ? verdict : { kind: "wait", quota };
   }
 
   #hold(request: GuardedWrite, write: Write, verdict: Verdict): void {
     const { requests, options } = this.#core;
     // Denied writes are held for a tenant of their own, so that they cannot displace those of the prefix's owner.
-    const tenant = write.denial === undefined ? (write.demands.keys().next().value as Quota) : strangers;
+    const tenant = write.denial === undefined ? (write.demands[0] as Demand).quota : strangers;
     const bytesMax = options.memory?.uncommittedBytes ?? heldBytesDefault;
     const isLight = (this.#heldBytesByTenant.get(tenant) ?? 0) < lightShare * bytesMax;
     if (this.#heldBytes >= (isLight ? 2 : 1) * bytesMax)
@@ -209,4 +209,4 @@ export class WriteGate implements RequestOwner {
   }
 }
 
-const strangers: Quota = { prefix: "", limits: unlimited };
+const strangers = newQuota("");

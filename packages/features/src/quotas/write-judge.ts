@@ -5,7 +5,7 @@ import { chargeOfPut } from "@quorate/mvcc/internal";
 import { KeyValue } from "@quorate/proto";
 import { type Fault, identityOfEntry, rejectionOf, viewEntry } from "@quorate/state-machine";
 import { dependsOnInFlight, exceededLimit, fitsWindow, isFarFromLimits, type Standing } from "./decide-write.js";
-import { type Demand, type Demands, demandsOf, largestSize, operationsOf, type PutSize } from "./demand.js";
+import { type Demand, type Demands, demandsOf, largestSize, type PutSize } from "./demand.js";
 import { type Quota, type QuotaTable, quotedPrefix, unlimited } from "./quota-table.js";
 
 /** A write that puts keys under a quota. */
@@ -27,7 +27,6 @@ export type Verdict =
 
 const propose: Verdict = { kind: "propose" };
 const catchUp: Verdict = { kind: "catch-up" };
-const nothing = { bytes: 0, keys: 0 };
 /** The main thread looks up at most this much for one write. Its further puts count with their largest size. */
 const lookupsMax = { keys: 512, bytes: 8 * 2 ** 20 };
 
@@ -36,7 +35,6 @@ export class WriteJudge {
   readonly #core: CoreView<"state">;
   readonly #table: QuotaTable;
   readonly #largestSize: PutSize;
-  readonly #inFlight = new WeakMap<Quota, { bytes: number; keys: number }>();
 
   constructor(core: CoreView<"state">, table: QuotaTable) {
     this.#core = core;
@@ -56,16 +54,15 @@ export class WriteJudge {
       return this.#largestSize(put);
     };
     const sizeOf = auth.isEnabled ? checkedSize : this.#largestSize;
-    const demands = demandsOf(operationsOf(entry, view), this.#table.index, sizeOf);
-    return demands.size === 0 ? undefined : { entry, demands, denial };
+    const demands = demandsOf(entry, view, this.#table.index, sizeOf);
+    return demands.length === 0 ? undefined : { entry, demands, denial };
   }
 
   /** Counts a write as in flight, or with -1 no longer. */
   count(demands: Demands, sign: 1 | -1): void {
-    for (const { quota, bytes, keys } of demands.values()) {
-      const inFlight = this.#inFlight.getOrInsertComputed(quota, () => ({ ...nothing }));
-      inFlight.bytes += sign * bytes;
-      inFlight.keys += sign * keys;
+    for (const { quota, bytes, keys } of demands) {
+      quota.inFlight.bytes += sign * bytes;
+      quota.inFlight.keys += sign * keys;
     }
   }
 
@@ -81,9 +78,9 @@ export class WriteJudge {
   }
 
   #decide({ entry, demands }: Write, isCurrent: boolean): Verdict {
-    const otherMembers = this.#core.state.membership.list().length - 1;
-    let present: Demands | undefined;
-    for (const largest of demands.values()) {
+    const otherMembers = this.#core.state.membership.size - 1;
+    let present: Map<Quota, Demand> | undefined;
+    for (const largest of demands) {
       const { quota } = largest;
       if (quota.limits === unlimited) continue;
       const standing = this.#standingOf(largest);
@@ -91,7 +88,12 @@ export class WriteJudge {
       if (!isFar && !isCurrent) return catchUp;
       if (!fitsWindow(standing)) return { kind: "wait", quota };
       if (isFar) continue;
-      present ??= demandsOf(operationsOf(entry, viewEntry(entry)), this.#table.index, this.#presentSize(demands));
+      present ??= new Map(
+        demandsOf(entry, viewEntry(entry), this.#table.index, this.#presentSize(demands)).map((one) => [
+          one.quota,
+          one,
+        ]),
+      );
       const added = present.get(quota) ?? largest;
       const exceeded = exceededLimit(quota.limits, standing.used, added);
       if (exceeded !== undefined) return { kind: "refuse", fault: refusalOf(quota, exceeded), quota };
@@ -102,17 +104,17 @@ export class WriteJudge {
 
   #standingOf(largest: Demand): Standing {
     const { quota } = largest;
-    const { prefix, limits } = quota;
+    const { prefix, limits, inFlight } = quota;
     const ledger = this.#table.ledger();
     const keys = limits.keys === Infinity ? 0 : ledger.keysOf(prefix);
     const used = { bytes: ledger.spaceOf(prefix).chargedBytes, keys };
-    return { limits, used, inFlight: this.#inFlight.get(quota) ?? nothing, largest };
+    return { limits, used, inFlight, largest };
   }
 
   /** What each put would add to the present state of the store. */
   #presentSize(demands: Demands): PutSize {
     const { mvcc } = this.#core.state;
-    const limitsKeys = demands.keys().some(({ limits }) => limits.keys < Infinity);
+    const limitsKeys = demands.some(({ quota }) => quota.limits.keys < Infinity);
     const read = { keys: 0, bytes: 0 };
     return (put) => {
       const largest = this.#largestSize(put);

@@ -80,6 +80,10 @@ export class Membership {
     return this.#downgrade;
   }
 
+  get size(): number {
+    return this.#members.size;
+  }
+
   /** All members, ids ascending as unsigned numbers. */
   list(): readonly MemberRecord[] {
     return [...this.#members.values()].sort((a, b) => (a.id < b.id ? -1 : 1));

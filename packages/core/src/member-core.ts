@@ -225,9 +225,7 @@ export class MemberCore implements CoreLink {
   #admitWrite(unchecked: WriteRequest): boolean {
     const message = this.#admit(unchecked);
     if (message === undefined) return false;
-    const isGrant = fieldOf(message.entry) === EntryField.leaseGrant;
-    const spaceFor = isGrant && this.#writeGuard.isActive ? this.#writeGuard.leasesMax() : Infinity;
-    if (isGrant && !this.#core.leaseMemory.admits(this.#core.flows.of(message.caller), message.entry, spaceFor)) {
+    if (fieldOf(message.entry) === EntryField.leaseGrant && !this.#admitsLease(message)) {
       this.#core.requests.fail(message.serial, { code: "server/too-many-leases" });
       return false;
     }
@@ -235,6 +233,15 @@ export class MemberCore implements CoreLink {
     if (this.#writeGuard.isActive && !this.#passesGuard(message, unchecked.coversRange)) return false;
     this.#propose(message);
     return true;
+  }
+
+  #admitsLease({ caller, entry }: WriteRequest): boolean {
+    const { flows, leaseMemory } = this.#core;
+    const flow = flows.of(caller);
+    if (!this.#writeGuard.isActive) return leaseMemory.admits(flow, entry);
+    // All addresses of a user count as one client, because a tenant could otherwise use up the whole reserve.
+    const tenant = { client: flow.name || flow.client, connection: flow.connection };
+    return leaseMemory.admits(tenant, entry, this.#writeGuard.leasesMax());
   }
 
   #passesGuard(message: WriteRequest, coversRange: WriteRequest["coversRange"]): boolean {

@@ -1,6 +1,7 @@
+import { type CallOptions, newConnection } from "@quorate/api/test/fake-call";
 import type { MemberId } from "@quorate/common";
 import { chargeOfPut } from "@quorate/mvcc/internal";
-import { AlarmType, DiagnoseResponse, LockRequest, QuotaResponse } from "@quorate/proto";
+import { AlarmRequest_AlarmAction, AlarmType, DiagnoseResponse, LockRequest, QuotaResponse } from "@quorate/proto";
 import { DataGenerator } from "@quorate/tests-data";
 import { describe, expect, it } from "vitest";
 import type { ClusterHarnessOptions } from "../../support/cluster-harness.js";
@@ -157,6 +158,24 @@ describe("a quota", () => {
     expect(leases).toBeLessThan(400);
     expect(harness.member(leader).state.alarms.isActive(AlarmType.NOSPACE)).toBe(false);
     await must("KV/Put", { key: "/app/small" });
+  });
+
+  it("leaves leases for other tenants, however many addresses one of them uses", async () => {
+    const { must, ask } = await started({ members: 1, options: { quotaBytes: 400_000, requestBytesMax: 100_000 } });
+    await must("Quota/Set", { prefix: "/app/", bytesLimit: 100000n });
+    await guard(must, [
+      { name: "greedy", rights: [] },
+      { name: "modest", rights: [] },
+    ]);
+    const [greedy, modest] = [await logIn(must, "greedy"), await logIn(must, "modest")];
+    const grant = (login: CallOptions, host: number) => {
+      const connection = { ...newConnection(), remoteAddress: `10.0.0.${host}` };
+      return ask("Lease/LeaseGrant", { TTL: 1000n }, { ...login, connection });
+    };
+    for (let host = 1; host <= 40; host++) while ("ok" in (await grant(greedy, host)));
+    expect(await grant(modest, 100)).toHaveProperty("ok");
+    const alarm = { action: AlarmRequest_AlarmAction.ACTIVATE, alarm: AlarmType.NOSPACE, memberID: 1n };
+    expect(await ask("Maintenance/Alarm", alarm, greedy)).toMatchObject({ error: { code: 7 } });
   });
 
   it("is managed by root only, and tells a stranger nothing", async () => {

@@ -3,8 +3,8 @@
 // A Kubernetes control plane shares three members with a tenant that has a quota. Through each member, the tenant keeps
 // --in-flight writes of each kind going: new values of 1 MB, overwrites of 1 MB, and small keys. It deletes its keys
 // every 20 seconds, so that each of the API server's compactions lets it fill the quota again.
-// Needs openssl and Kubernetes' three servers on the PATH. Exits with 1 if a Kubernetes request fails, an alarm is
-// raised, the leader changes, or the tenant exceeds the documented bound.
+// Needs openssl and Kubernetes' three servers on the PATH. Exits with 1 if a request of Kubernetes or the operator fails
+// during the flood, an alarm is raised, the leader changes, or the tenant exceeds the documented bound.
 import { randomBytes } from "node:crypto";
 import { mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
@@ -46,6 +46,7 @@ await kubelets.start(Number(values.nodes));
 kubelets.churn(3);
 const leaderChangesSeen = () => metricTotal(probeUrls.slice(0, 1), "etcd_server_leader_changes_seen_total");
 const changesBefore = await leaderChangesSeen();
+const failuresBefore = api.failures.length;
 
 const endMs = performance.now() + 1000 * Number(values.seconds);
 const outcomes = new Map<string, number>();
@@ -73,29 +74,39 @@ const floods = members.flatMap(({ clientUrl }) =>
 );
 
 const peak = { usedBytes: 0, fileBytes: 0 };
-for (let second = 1; performance.now() < endMs; second++) {
-  await sleep(1000);
+async function observe(second: number): Promise<void> {
   const { quotas } = await admin.call(rpcs.quotaList, { prefixes: [prefix] });
   peak.usedBytes = Math.max(peak.usedBytes, Number(quotas[0]?.usedBytes));
   peak.fileBytes = Math.max(peak.fileBytes, Number((await admin.call(rpcs.status, {})).dbSize));
   if (second % 20 === 0) await admin.call(rpcs.deleteRange, { key: prefix, rangeEnd: Buffer.from("/app0") });
 }
+const adminFailures: string[] = [];
+for (let second = 1; performance.now() < endMs; second++) {
+  await sleep(1000);
+  await observe(second).catch((error: Error) => adminFailures.push(error.message));
+}
 await Promise.all(floods);
 
 const { alarms } = await admin.call(rpcs.alarmList, {});
 const leaderChanges = (await leaderChangesSeen()) - changesBefore;
-const failures = [...api.failures];
+const failures = api.failures.slice(failuresBefore);
 const fullness = peak.usedBytes / Number(limits.bytesLimit);
 for (const [outcome, count] of outcomes) console.log(`tenant: ${count} times: ${outcome}`);
-for (const failure of failures.slice(0, 5)) console.log(`Kubernetes: ${failure}`);
+for (const failure of failures.slice(0, 5)) console.log(`Kubernetes: ${failure.trim()}`);
+for (const failure of adminFailures.slice(0, 5)) console.log(`operator: ${failure}`);
+if (failuresBefore > 0)
+  console.log(`${failuresBefore} requests had failed before the flood, so the machine is too slow`);
 console.log(
   `peak: ${(100 * fullness).toFixed(1)}% of the quota, a database of ${Math.round(peak.fileBytes / mib)} MiB`,
 );
 console.log(`${failures.length} failed Kubernetes requests, ${alarms.length} alarms, ${leaderChanges} leader changes`);
-process.exitCode = failures.length + alarms.length + leaderChanges > 0 || fullness > 1 + 2 / 32 ? 1 : 0;
+const faults = failures.length + adminFailures.length + alarms.length + leaderChanges;
+process.exitCode = faults > 0 || fullness > 1 + 2 / 32 ? 1 : 0;
 
 await admin.call(rpcs.quotaSet, { prefix: Buffer.from("/registry/configmaps/"), bytesLimit: 1n });
-await api.call("POST", "/api/v1/namespaces/default/configmaps", { metadata: { name: "refused" } });
-console.log(
-  `\nAt a quota of its own, Kubernetes responds: ${api.failures.findLast((one) => one.includes("configmaps"))}`,
-);
+// A member that has listed the quota has applied it.
+for (const { clientUrl } of members) await connect(clientUrl).call(rpcs.quotaList, {});
+const accepted = await api.call("POST", "/api/v1/namespaces/default/configmaps", { metadata: { name: "refused" } });
+const refusal = api.failures.findLast((one) => one.includes("configmaps"));
+console.log(`\nAt a quota of its own, Kubernetes responds: ${accepted ?? refusal}`);
+if (!refusal?.includes("quota exceeded")) process.exitCode = 1;

@@ -1,6 +1,7 @@
 import { existsSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { writeOrigin } from "@quorate/datadir/internal";
 import { describe, expect, it } from "vitest";
+import { readUse } from "../quotas/hostile-tenants.js";
 import {
   conditionOf,
   corrupt,
@@ -37,6 +38,21 @@ describe("a member with a corrupt database", () => {
     expect(lines.filter(({ message }) => message === "repaired the database")).toMatchObject([{ member: m2 }]);
     const { findings } = await harness.must(m1, "Insight/Diagnose", {});
     expect(findings).toMatchObject([{ kind: "repaired", memberIds: [m2] }]);
+  });
+
+  it("knows the use of a quota after its repair, and enforces it", async () => {
+    const { harness } = await startFilled();
+    await harness.must(m1, "Quota/Set", { prefix: "k", keysLimit: 60n });
+    await harness.level();
+    await stop(harness, m2);
+    await harness.must(await harness.led(), "KV/Put", { key: "k0", value: "missed" });
+    rmSync(databaseOf(harness, m2));
+    harness.launch(m2);
+    await expectRepaired(harness, m2);
+    const { bytes } = readUse(harness.member(m1).state.mvcc, "k");
+    const { quotas } = await harness.must(m2, "Quota/List", {});
+    expect(quotas).toMatchObject([{ usedBytes: BigInt(bytes), keys: 60n, measuring: false }]);
+    expect(await harness.ask(m2, "KV/Put", { key: "k60" })).toMatchObject({ error: { code: 8 } });
   });
 
   it("does not let a corrupt record decide a transaction", async () => {

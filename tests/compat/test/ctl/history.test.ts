@@ -86,4 +86,16 @@ describe("the history of keys", () => {
       expect(run(...words, "jobs/1")).toBe(`${gone}${words[0] === "restore" ? advice : ""}\n`);
     }
   });
+
+  it("is not restored beyond a quota, until that is raised", () => {
+    run("put", "tenant/1", "one");
+    const { revision } = JSON.parse(run("put", "tenant/2", "two", "-w=json")).header;
+    run("del", "--prefix", "tenant/");
+    const restore = () => run("restore", "--prefix", "tenant/", `--rev=${revision}`);
+    run("quota", "set", "tenant/", "--keys=1");
+    expect(restore()).toMatch(/"tenant\/" is limited to 1 key; the restore is incomplete, and nothing was changed/);
+    expect(run("get", "--prefix", "tenant/")).toBe("");
+    run("quota", "set", "tenant/", "--keys=2");
+    expect(restore()).toContain("2 restored");
+  });
 });

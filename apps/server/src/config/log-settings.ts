@@ -25,6 +25,8 @@ export type ParsedLogSettings =
   | { kind: "invalid"; error: string }
   | { kind: "panic"; text: string; advice: string };
 
+/** Any client can add to the audit log, so without a limit it could fill the disk, and stop the writes of all others. */
+const auditFilesMax = 10;
 const rotationError = "--log-outputs requires a single file path when --log-rotate-config-json is defined";
 /** The values of `--log-outputs` that are not files. */
 export const logStreams: readonly string[] = ["default", "stderr", "stdout", "systemd/journal"];
@@ -99,5 +101,7 @@ export function findAuditProblem(settings: Settings): string | undefined {
 export function auditSettingsOf(settings: Settings): AuditSettings | undefined {
   const path = settings["audit-log"];
   if (path === "") return undefined;
-  return { path, rotation: parseLogRotation(settings["log-rotation-config-json"]) as LogRotation };
+  const rotation = parseLogRotation(settings["log-rotation-config-json"]) as LogRotation;
+  const isUnlimited = rotation.filesMax === 0 && rotation.daysMax === 0;
+  return { path, rotation: isUnlimited ? { ...rotation, filesMax: auditFilesMax } : rotation };
 }

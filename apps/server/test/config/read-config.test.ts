@@ -574,3 +574,13 @@ describe("log settings that etcd takes", () => {
     expect(errorsOf([`--log-outputs=${url}`]).join()).toContain(`open sink "${url}": a file URL must have the form`);
   });
 });
+
+it.each([
+  [undefined, 10],
+  ['{"maxsize": 5}', 10],
+  ['{"maxbackups": 500}', 500],
+  ['{"maxage": 30}', 0],
+])("limits the rotated files of the audit log with the rotation %s to %i", (json, filesMax) => {
+  const flags = json === undefined ? [] : [`--log-rotation-config-json=${json}`];
+  expect(configOf(["--audit-log=a.log", ...flags]).audit?.rotation).toMatchObject({ filesMax });
+});

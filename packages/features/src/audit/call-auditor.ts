@@ -30,6 +30,10 @@ type AuditedCall = {
   error: string | undefined;
 };
 
+/** Where a call keeps its state. An entry in a `WeakMap` for each call would slow down every garbage collection. */
+const auditState = Symbol("audit");
+type ObservedCall = CallInfo & { [auditState]?: AuditedCall };
+
 /** The fixed part of a public error. The reason that may follow can quote the request. */
 const fixedError = /^(?:etcdserver|quorate): (?:mvcc: )?[^:]*/;
 /** A response that creates or refuses a watcher is shorter than this. */
@@ -44,13 +48,15 @@ const createdBytesMax = 1024;
  */
 export class CallAuditor {
   readonly #methods = auditedMethods();
-  readonly #calls = new WeakMap<CallInfo, AuditedCall>();
   readonly #report: (event: AuditEvent) => void;
+  readonly #mayGetLine: (facts: RequestFacts) => boolean;
   #lastId = 0;
   #api: ApiLayer | undefined;
 
-  constructor(report: (event: AuditEvent) => void) {
+  /** @param mayGetLine saves the work for requests that the log would leave out anyway. */
+  constructor(report: (event: AuditEvent) => void, mayGetLine: (facts: RequestFacts) => boolean = () => true) {
     this.#report = report;
+    this.#mayGetLine = mayGetLine;
   }
 
   /** Call it before any other interceptor or handler is registered. */
@@ -69,8 +75,8 @@ export class CallAuditor {
   }
 
   /** A call has ended. @param response the response of a unary call, unless it was sent in chunks. */
-  ended(call: CallInfo, code: number, response: readonly Uint8Array[] | undefined): void {
-    const audited = this.#calls.get(call);
+  ended(call: ObservedCall, code: number, response: readonly Uint8Array[] | undefined): void {
+    const audited = call[auditState];
     if (audited === undefined) return;
     if (!audited.hasRequests) this.#open(call, audited, audited.method.unread);
     else if (audited.open.length === 0) return;
@@ -90,11 +96,11 @@ export class CallAuditor {
     this.#report({ id, outcome: { code } });
   }
 
-  #begin(call: UnaryCall & StreamCall): void {
+  #begin(call: UnaryCall & StreamCall & ObservedCall): void {
     const method = this.#methods.get(call.path);
     if (method === undefined) return;
     const audited: AuditedCall = { method, open: [], hasRequests: false, error: undefined };
-    this.#calls.set(call, audited);
+    call[auditState] = audited;
     const { fail, sendPiece, sendParts, onMessage } = call;
     call.fail = (status, trailers) => {
       audited.error = fixedError.exec(status.message)?.[0];
@@ -116,14 +122,16 @@ export class CallAuditor {
       });
   }
 
-  #received(call: CallInfo, message: Uint8Array): void {
-    const audited = this.#calls.get(call);
+  #received(call: ObservedCall, message: Uint8Array): void {
+    const audited = call[auditState];
     const facts = audited?.method.describe(message, txnMessagesMax((this.#api as ApiLayer).limits.txnOperationsMax));
     if (audited !== undefined && facts !== undefined) this.#open(call, audited, facts);
   }
 
   #open(call: CallInfo, audited: AuditedCall, facts: RequestFacts): void {
     audited.hasRequests = true;
+    // A stream needs all of its requests, to match them with its responses.
+    if (call.kind === "unary" && !this.#mayGetLine(facts)) return;
     audited.open.push(this.#reportRequest(audited.method, call.peer, callerOf(this.#api as ApiLayer, call), facts));
   }
 

@@ -1,6 +1,6 @@
 import type { Clock } from "@quorate/common";
 import { isNoSpace } from "@quorate/common/internal";
-import { type AuditEvent, AuditFilter, AuditLog, LineQueue } from "@quorate/features/audit";
+import { type AuditEvent, AuditFilter, AuditLog, CallAuditor, LineQueue } from "@quorate/features/audit";
 import type { MemberState } from "@quorate/state-machine";
 import { BackgroundFile } from "@quorate/telemetry/internal";
 import type { Config } from "../../config/config.js";
@@ -20,6 +20,7 @@ export class MemberAudit {
   readonly #file: BackgroundFile;
   #opening: Promise<StartFailure | undefined> | undefined;
   #queue: LineQueue | undefined;
+  #filter: AuditFilter | undefined;
   /** By thread, with the main thread at 0. */
   #logs: readonly AuditLog[] = [];
 
@@ -56,10 +57,19 @@ export class MemberAudit {
       await this.#file.append(text);
     };
     const queue = new LineQueue(config.name, { clock, logger, file: { append } });
-    const ports = { clock, state, filter: new AuditFilter(state.namedValues), write: queue.add.bind(queue) };
+    this.#filter = new AuditFilter(state.namedValues);
+    const ports = { clock, state, filter: this.#filter, write: queue.add.bind(queue) };
     this.#queue = queue;
     this.#logs = Array.from({ length: 1 + config.apiThreads }, () => new AuditLog(ports));
     collectAudit(metrics, queue.totals);
+  }
+
+  /** The auditor of the calls that the main thread serves. */
+  createAuditor(): CallAuditor {
+    return new CallAuditor(
+      (event) => this.receive(0, event),
+      (facts) => this.#filter?.admits(facts, undefined) ?? true,
+    );
   }
 
   receive(threadIndex: number, event: AuditEvent): void {

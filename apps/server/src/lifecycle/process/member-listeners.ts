@@ -3,7 +3,6 @@ import { rejectClientsAtPeerPort } from "@quorate/api/grpc";
 import { type Clock, type MemberId, type Random, silentLogger, silentMeter } from "@quorate/common";
 import type { Turn } from "@quorate/core/contract";
 import { historyPath, type PeerHistory } from "@quorate/core/origin";
-import { CallAuditor } from "@quorate/features/audit";
 import type { EtcdPages } from "@quorate/features/etcd-peers";
 import { createMeter } from "@quorate/telemetry";
 import {
@@ -113,7 +112,7 @@ export class MemberListeners {
       pages,
       connectionLimit,
       observeClient,
-      auditor: audit && new CallAuditor((event) => audit.receive(0, event)),
+      auditor: audit?.createAuditor(),
     });
     this.threads = new ApiThreads(config, {
       ...ports,

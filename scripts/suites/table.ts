@@ -208,7 +208,7 @@ const rows: readonly (readonly [Suite["tier"], name: string, seconds: number, co
   ["default", "chaos", 180, `CHAOS_ROUNDS=\${CHAOS_ROUNDS:-20} ${script("chaos", "chaos")}`, chaos],
   ["default", "clients", 170, script("compat", "clients"), compat, clients],
   ["default", "upgrade", 160, `${script("chaos", "upgrade")} && for part in snapshots witness replica settings; do ${node("upgrade/run-$part.ts")} || exit; done`,
-    [...chaos, "@replica", "tests/system/{upgrade,witness}/**"], released],
+    [...chaos, "@replica", "tests/system/{upgrade,witness}/**"], { ...released, needs: ["history", "etcd"] }],
   ["slow", "secure-clients", 550, `${script("compat", "secure-clients")} && ${script("compat", "sessions")}`, compat, allClients],
   ["slow", "migration", 410, script("chaos", "migration"), chaos, { needs: ["etcd", "openssl"] }],
   ["slow", "rollback", 180, `${script("chaos", "upgrade")} --rollback`, chaos, released],

@@ -3,7 +3,7 @@ import assert from "node:assert/strict";
 import { execFileSync } from "node:child_process";
 import { randomBytes } from "node:crypto";
 import { once } from "node:events";
-import { mkdirSync } from "node:fs";
+import { existsSync, mkdirSync } from "node:fs";
 import { createServer } from "node:http";
 import type { AddressInfo } from "node:net";
 import { dirname, join } from "node:path";
@@ -14,6 +14,7 @@ import { Cluster, eventually, MemberProcess, memberBinary, until } from "@quorat
 import { ask, assertRefused, ctl, runTool } from "../witness/two-members.ts";
 
 const released = releasedBinaryOrSkip(oldestPeerCommit, "settings beside 0.7.0");
+const etcd = process.env.ETCD_BINARY ?? "/usr/bin/etcd";
 const within = { withinMs: 120_000 };
 
 const put = (member: MemberProcess, key: string, value = "v") => ask(member, (client) => client.text.put(key, value));
@@ -37,7 +38,7 @@ test("a cluster with settings and quotas rolls back, and a member that missed ch
   await using cluster = await new Cluster({ size: 3, flags: ["--quota-backend-bytes=50000000"] }).launch();
   const [m1, m2, m3] = cluster.members as [MemberProcess, MemberProcess, MemberProcess];
   for (const member of cluster.members) await serves(member);
-  await ctl(m1, "config", "set", "quota-backend-bytes", "1GiB", "log-level=warn");
+  assert.match(await ctl(m1, "config", "set", "quota-backend-bytes", "1GiB", "log-level=warn"), /Before a rollback/);
   await hasQuota(m3, 2 ** 30);
 
   // 0.7.0 replays the first change from its log, and gets the later ones from the leader.
@@ -47,6 +48,8 @@ test("a cluster with settings and quotas rolls back, and a member that missed ch
   await ctl(m1, "quota", "set", "/app/", "--keys=5");
   await startAs(m3, released);
   await put(m3, "written by 0.7.0");
+  const hashOf = async (member: MemberProcess) => (await ask(member, (client) => client.maintenance.hashKv())).hash;
+  await eventually(async () => assert.equal(await hashOf(m3), await hashOf(m1)), within);
   assert.equal(await quotaMetric(m3), 50_000_000);
   await assertRefused(m1, /member m3 runs 0\.7\.0/, "config", "set", "log-level", "debug");
   await assertRefused(m1, /member m3 runs 0\.7\.0/, "quota", "set", "/other/", "--keys=5");
@@ -57,6 +60,7 @@ test("a cluster with settings and quotas rolls back, and a member that missed ch
   assert.match(output, /^Setting quota-backend-bytes=3221225472 \(cluster, at m[12], m[12]\)$/m);
 
   await m3.stop("SIGTERM");
+  await assertRefused(m1, /member m3 runs 0\.7\.0/, "quota", "set", "/other/", "--keys=5");
   await startAs(m3, memberBinary());
   await hasQuota(m3, 3 * 2 ** 30);
   assert.equal(await ctl(m3, "config", "list"), await ctl(m1, "config", "list"));
@@ -140,4 +144,16 @@ test("every thread follows the settings, and snapshots and the backup keep them"
     assert.equal(await quotaMetric(restored), 2 ** 30, from);
     assert.match(await ctl(restored, "quota", "list"), /\/app\//, from);
   }
+
+  await using real = await MemberProcess.prepare({ binary: etcd });
+  // etcd 3.4 has no etcdutl.
+  const tool = ["etcdutl", "etcdctl"].map((name) => join(dirname(etcd), name)).find(existsSync) ?? "etcdutl";
+  const peer = [`--initial-cluster=default=${real.peerUrl}`, `--initial-advertise-peer-urls=${real.peerUrl}`];
+  execFileSync(tool, ["snapshot", "restore", path("etcd"), `--data-dir=${real.directory}/data`, ...peer], {
+    stdio: "pipe",
+  });
+  real.start();
+  await serves(real);
+  assert.equal((await ask(real, (client) => client.text.get("last")))?.value, "v");
+  await put(real, "written by etcd");
 });

@@ -1,11 +1,9 @@
-import type { Clock, SpanContext } from "@quorate/common";
+import type { Clock, MemberId, SpanContext } from "@quorate/common";
 import { NamedValueChange, NamedValueChanges } from "@quorate/proto/internal";
 import { EntryField, encodeEntry, type Fault, type MemberState, type ValueKind } from "@quorate/state-machine";
 import type { PendingRequests } from "../contract/pending-requests.js";
 import type { Requesters } from "../contract/requesters.js";
 import type { ResponseHeaders } from "../contract/response-headers.js";
-import type { Capabilities } from "../peers/capabilities.js";
-import type { OtherMembers } from "../peers/other-members.js";
 import type { RequestIds } from "../wire/request-ids.js";
 import type { Proposals } from "./proposals.js";
 
@@ -15,6 +13,8 @@ const limits = { rows: 20_000, bytes: 4 * 2 ** 20, nameBytes: 1024 };
 /** `name` is bytes as a latin1 string. An undefined value removes the name. */
 export type ValueChange = Readonly<{ kind: ValueKind; name: string; value: string | undefined }>;
 
+type Support = "yes" | "no" | "unknown";
+
 type Dependencies = Readonly<{
   state: Pick<MemberState, "namedValues" | "compatibility">;
   requestIds: Pick<RequestIds, "proposer">;
@@ -22,18 +22,29 @@ type Dependencies = Readonly<{
   requests: PendingRequests;
   requesters: Requesters;
   headers: ResponseHeaders;
-  capabilities: Pick<Capabilities, "ofAll">;
-  otherMembers: Pick<OtherMembers, "nameOf">;
+  capabilities: Readonly<{ of(member: MemberId, capability: "witness" | "named-values"): Support }>;
+  otherMembers: Readonly<{ ids: readonly MemberId[]; nameOf(member: MemberId): string }>;
 }>;
 
 /** Proposes changes of the cluster's settings and quotas on behalf of an administrative RPC. */
 export class ValueChanges {
   readonly #dependencies: Dependencies;
   readonly #clock: Clock;
+  /** The last support that each peer has declared since this member's start. */
+  readonly #lastSupport = new Map<MemberId, Support>();
 
   constructor(dependencies: Dependencies, ports: Readonly<{ clock: Clock }>) {
     this.#dependencies = dependencies;
     this.#clock = ports.clock;
+  }
+
+  /** Call it regularly, so that a peer's release is still known while it is down or being repaired. */
+  observePeers(): void {
+    const { capabilities, otherMembers } = this.#dependencies;
+    for (const id of otherMembers.ids) {
+      // Every release declares this one, except during a repair.
+      if (capabilities.of(id, "witness") === "yes") this.#lastSupport.set(id, capabilities.of(id, "named-values"));
+    }
   }
 
   /**
@@ -69,17 +80,21 @@ export class ValueChanges {
   }
 
   /**
-   * Removals are never refused, because a member of 0.7.0 does not enforce what they remove. A member that is not
-   * connected is no obstacle either, since changes are needed during incidents, and it can apply the entry in any release.
+   * Removals are never refused, because a member of 0.7.0 does not enforce what they remove. A member that is down is an
+   * obstacle only if it was last seen with 0.7.0, since changes are needed during incidents.
    */
   #findRejection(additions: readonly (NamedValueChange & { kind: ValueKind })[]): Fault | undefined {
     const { state, capabilities, otherMembers } = this.#dependencies;
     const refuse = (reason: string): Fault => ({ code: "server/change-refused", reason });
     if (state.compatibility.isMigrating) return refuse("the migration from etcd is not finished");
     if (additions.length === 0) return undefined;
-    const [older] = capabilities.ofAll("named-values").lacking;
+    this.observePeers();
+    const older = otherMembers.ids.find(
+      (id) => (this.#lastSupport.get(id) ?? capabilities.of(id, "named-values")) === "no",
+    );
     if (older !== undefined) {
-      return refuse(`member ${otherMembers.nameOf(older)} runs 0.7.0 or is being repaired, and would ignore it`);
+      const release = this.#lastSupport.has(older) ? "0.7.0" : "0.7.0 or is being repaired";
+      return refuse(`member ${otherMembers.nameOf(older)} runs ${release}, and would ignore it`);
     }
     let { rows, bytes } = state.namedValues.size;
     for (const addition of additions) {

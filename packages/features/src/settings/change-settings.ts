@@ -26,6 +26,9 @@ const disarming = { rounds: 4, pollsEach: 50, pollMs: 10 };
 /** The settings for which the flag of a member can stop writes or delete history. */
 const riskyName = /^(quota|auto-compaction|backup-retention)-/;
 
+const rollbackNote =
+  "Before a rollback to 0.7.0, raise --quota-backend-bytes too: it ignores this setting, and would raise NOSPACE.";
+
 const invalid = (reason: string): Fault => ({ code: "server/bad-value", reason });
 const refused = (reason: string): Fault => ({ code: "server/change-refused", reason });
 
@@ -62,6 +65,8 @@ export class ChangeSettings {
     if ("code" in outlooks) return giveUp(outlooks);
     const respond = async (): Promise<void> => {
       const notes = changes.has("quota-backend-bytes") ? await this.#endSpaceAlarm(outlooks) : [];
+      if (changes.has("quota-backend-bytes") && outlooks.some((outlook) => this.#exceedsFlag(outlook)))
+        notes.push(rollbackNote);
       const settings = this.#effective.list().filter(({ name }) => changes.has(name));
       requests.respond(serial, [headers.current(), SettingsResponse.encode({ settings, notes })]);
     };
@@ -113,6 +118,11 @@ export class ChangeSettings {
       outlooks.map((outlook) => findRisk(outlook, history)).find((one) => one !== undefined) ??
       (returnsToFlag && silent ? `member ${silent.memberName} does not respond, so its flags are unknown` : undefined);
     return risk === undefined ? outlooks : refused(`${risk}; use --force to do it anyway`);
+  }
+
+  #exceedsFlag({ member, after }: MemberOutlook): boolean {
+    const { quotaBytes = Infinity } = this.#catalog.resolve(withFlagsOf(member, new Map()));
+    return (after.quotaBytes ?? Infinity) > quotaBytes;
   }
 
   /** Disarms the NOSPACE alarms if every member that has responded fits into its new quota. @returns what to report. */

@@ -29,7 +29,10 @@ export function openSettings(
     }),
     findings: (members) => (core.state.namedValues.size.rows === 0 ? [] : members.flatMap(findIgnoring)),
     start: () => {},
-    upToDate: () => missedChanges.check(),
+    upToDate() {
+      core.valueChanges.observePeers();
+      missedChanges.check();
+    },
   };
 }
 

@@ -49,7 +49,9 @@ describe("the quota", () => {
     expect(await change(harness, { [quota]: "1000" }, true)).toContain(
       "The NOSPACE alarm stays, because member m1 uses",
     );
-    expect(await change(harness, { [quota]: "8MiB" }, false, m2)).toBe("The NOSPACE alarm is disarmed.");
+    expect(await change(harness, { [quota]: "8MiB" }, false, m2)).toMatch(
+      /^The NOSPACE alarm is disarmed. Before a rollback/,
+    );
     for (const id of [m2, m1, m3]) {
       await harness.must(id, "KV/Put", { key: `more${id}`, value: new DataGenerator(Number(id)).token(100_000) });
       expect(await harness.must(id, "Maintenance/Status", {})).toMatchObject({ dbSizeQuota: 8n << 20n });
@@ -68,7 +70,7 @@ describe("the quota", () => {
     await support.makeLeader(harness, m1);
     await fill(harness);
     await support.stop(harness, m3);
-    expect(await change(harness, { [quota]: "-1" })).toBe("The NOSPACE alarm is disarmed.");
+    expect(await change(harness, { [quota]: "-1" })).toContain("The NOSPACE alarm is disarmed.");
     expect(await change(harness, { [quota]: null })).toContain("--force");
     const history = vi.spyOn(harness.member(m1).state.alarms, "activate");
     await harness.cluster.finished(harness.cluster.start(m3));

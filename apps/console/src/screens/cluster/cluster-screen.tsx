@@ -110,10 +110,10 @@ export function ClusterScreen() {
       <LeaderChanges changes={diagnosis?.network?.leader_changes ?? []} members={conditions} />
       <WitnessPanel members={conditions} />
       <BackupPanel members={conditions} />
-      <SettingsPanel members={conditions} />
       <CommandLine
         command={{ ...plainCommand("endpoint", "status", "--cluster", "-w", "table"), visitsMembers: true }}
       />
+      <SettingsPanel members={conditions} />
       {pendingAction === undefined ? undefined : (
         <MemberActionDialog {...pendingAction} onClose={() => setPendingAction(undefined)} />
       )}

@@ -20,7 +20,7 @@ export function SettingsPanel({ members }: { members: readonly MemberCondition[]
       return { texts: [setting.name, textOf(setting), sourceOf(setting) + at], figures: [] };
     });
   return (
-    <section aria-label={translate("Settings")}>
+    <section class="titled-table" aria-label={translate("Settings")}>
       <h2>{translate("Settings")}</h2>
       <UsageTable
         label={translate("Settings")}

@@ -27,7 +27,7 @@ export function QuotaPanel() {
   if (quotas.length === 0) return <ErrorAlert error={error} />;
   const shown = quotas.toSorted((a, b) => fullness(b) - fullness(a)).slice(0, rowsMax);
   return (
-    <section aria-label={translate("Quotas")}>
+    <section class="titled-table" aria-label={translate("Quotas")}>
       <h2>{translate("Quotas")}</h2>
       <ErrorAlert error={error} />
       {warnings.map((warning) => (

@@ -2,7 +2,7 @@ import { mkdirSync, mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { setTimeout } from "node:timers/promises";
 import { createClient } from "@quorate/client";
-import { MemberProcess } from "@quorate/tests-harness";
+import { eventually, MemberProcess } from "@quorate/tests-harness";
 import { parse } from "yaml";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { ChaosCluster } from "../src/index.js";
@@ -63,11 +63,15 @@ describe("what contrib/ has for Prometheus and Grafana", () => {
     });
     const [first] = cluster.members.map(({ process }) => process.clientUrl);
     mkdirSync(`${archive}/.witness`);
-    const witness = JSON.stringify({ url: `file://${archive}/.witness` });
-    expect((await fetch(`${first}/quorate/v1/witness/add`, { method: "POST", body: witness })).status).toBe(200);
+    const post = async (path: string, body: object): Promise<void> => {
+      const response = await fetch(first + path, { method: "POST", body: JSON.stringify(body) });
+      expect(response.status, await response.text()).toBe(200);
+    };
+    // It is refused while a member does not respond in time.
+    await eventually(() => post("/quorate/v1/witness/add", { url: `file://${archive}/.witness` }));
+    await post("/quorate/v1/quota/set", { prefix: btoa("/a/"), keys_limit: 5, bytes_limit: 1 << 20 });
     for (const alarm of ["NOSPACE", "CORRUPT"]) {
-      const body = JSON.stringify({ action: "ACTIVATE", memberID: "1", alarm });
-      expect((await fetch(`${first}/v3/maintenance/alarm`, { method: "POST", body })).status).toBe(200);
+      await post("/v3/maintenance/alarm", { action: "ACTIVATE", memberID: "1", alarm });
     }
     const readAll = async (): Promise<string> => {
       const pages = cluster.members.map(({ process }) => fetch(`${process.clientUrl}/metrics?quorate`));

@@ -204,6 +204,8 @@ function read(argv: readonly string[]) {
 /** The values in a configuration by their paths, without the copy that is only shown. */
 function leavesOf(value: unknown, path = ""): ReadonlyMap<string, unknown> {
   if (path === "startLogFields") return new Map();
+  // The member reads these texts as a whole, and they have only the flags that were given.
+  if (path === "localSettings.texts") return new Map([[path, value]]);
   if (typeof value !== "object" || value === null || Array.isArray(value)) return new Map([[path, value]]);
   const entries = Object.entries(value).flatMap(([key, part]) => [
     ...leavesOf(part, path === "" ? key : `${path}.${key}`),

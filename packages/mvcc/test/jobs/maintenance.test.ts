@@ -338,7 +338,8 @@ it("an upgrade waits for its request, and its conversion pauses while it grows a
     freePages: 10,
   });
   const converted = vi.fn();
-  const upgrade = new FormatUpgrade({ ...parts, bytesMax: 102_000, converted });
+  owner.limits = { quotaBytes: Infinity, conversionBytesMax: 102_000 };
+  const upgrade = new FormatUpgrade({ ...parts, converted });
   scheduler.add(upgrade);
   const [refused, error] = [follow(upgrade.request()), new Error("closed")];
   upgrade.fail(error);

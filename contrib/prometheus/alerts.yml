@@ -237,7 +237,7 @@ groups:
         annotations:
           summary: "The prefix '{{ $labels.prefix }}' of {{ $labels.job }} uses {{ $value | humanizePercentage }} of its quota."
           description: "At 100 % its writes are rejected. Delete unneeded keys and compact, or raise the limit with quoratectl quota set."
-          runbook_url: docs/reference/quotas.md
+          runbook_url: docs/reference/quotas.md#refusals
       - alert: QuorateGrowingFast
         # The first hour of a member, in which it receives its data, gives no trend.
         expr: |-

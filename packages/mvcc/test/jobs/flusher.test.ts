@@ -25,7 +25,7 @@ function build(given: Partial<FlushSettings> = {}, opened = { appliedIndex: 0, i
     source: noPreviousRecords,
   });
   const [listener, holds] = [
-    { flushed: vi.fn(), maintained: vi.fn() },
+    { flushed: vi.fn(), maintained: vi.fn(), localChanges: () => [] },
     { isCopying: false, isFileHeld: false },
   ];
   const checks = {

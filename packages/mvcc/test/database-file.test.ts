@@ -32,7 +32,7 @@ describe("the database file by itself", () => {
   it("is at most one interval behind continuous writes, with one checkpoint in each", async () => {
     const clock = new ManualClock();
     const path = `${scratchDirectory()}/db`;
-    const store = mustOpen({ path, checkpointIntervalMs: 3000 }, buildPorts({ clock }));
+    const store = mustOpen({ path, checkpointIntervalMs: 3000, flushDelayMs: 4000 }, buildPorts({ clock }));
     const durable = new Set<number>();
     for (let count = 1; count <= 240; count++) {
       put(store, `key${count}`, "1");

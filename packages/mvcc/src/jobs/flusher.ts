@@ -171,7 +171,7 @@ export class Flusher {
     this.#wake();
   }
 
-  #waitForQuiet(longestMs: number): void {
+  #waitForQuiet(longestMs: number, waitedMs = 0): void {
     const { bytes } = this.#writeBuffer;
     // Soon after a checkpoint, changes wait for the flush before the next one. Each further flush would write the same
     // index pages again, and a steady light load has many pauses.
@@ -180,7 +180,10 @@ export class Flusher {
     if (isRecent) this.#periodic.schedule();
     this.#timer = this.#clock.after(delayMs, () => {
       this.#timer = undefined;
-      if (this.#writeBuffer.bytes !== bytes && longestMs > delayMs) return this.#waitForQuiet(longestMs - delayMs);
+      // After an idle time no checkpoint is scheduled, and the database file may still lag by only one interval.
+      const isLate = waitedMs + delayMs >= (this.#settings.checkpointIntervalMs ?? Number.POSITIVE_INFINITY);
+      if (this.#writeBuffer.bytes !== bytes && longestMs > delayMs && !isLate)
+        return this.#waitForQuiet(longestMs - delayMs, waitedMs + delayMs);
       // Another flush may have taken everything. Then the next change has to start a timer of its own.
       this.#isDue = !this.#writeBuffer.isEmpty;
       this.#wake();

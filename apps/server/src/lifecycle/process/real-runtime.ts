@@ -60,6 +60,8 @@ export function realRuntime(config: Config, { logger, cpuLimit, threads, onMemor
     reclaim: free("all"),
     shrink: free("all-and-shrink"),
     shrinkInSteps: () => {
+      // V8's memory reducer is off, so nothing else shrinks the heaps of the threads that serve clients.
+      threads.collectGarbage("all-and-shrink");
       collectGarbage("young");
       trimAllocator();
       // "callAside" runs the native call on another thread, so that it does not block this one.

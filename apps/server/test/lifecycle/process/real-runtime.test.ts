@@ -45,3 +45,10 @@ it("explains a pause by the CPU limit also after the throttling has ended", () =
   };
   expect([after(0), after(0.01)]).toEqual([false, true]);
 });
+
+it("also shrinks the heaps of the threads that serve clients", async () => {
+  const threads = { collectGarbage: vi.fn() };
+  realRuntime({} as never, { threads } as never).shrinkInSteps();
+  expect(threads.collectGarbage.mock.calls).toEqual([["all-and-shrink"]]);
+  await collectInSteps();
+});

@@ -40,12 +40,12 @@ function runBurst(given: {
   const { queue, scheduler, applied, proposed, writer } = openQueue(given);
   const [heavy, light] = [writer(1, new Uint8Array(given.bytes)), writer(2, new Uint8Array(1))];
   for (let i = 0; i < given.writes; i++) heavy();
-  let largestBatch = 0;
+  const batches: number[] = [];
   while (proposed.length > 0) {
     light();
     const batch = proposed.splice(0).map((one) => queue.find(one) as QueuedWrite);
     const writes = batch.filter(({ flow }) => flow.connection.id === 1).length;
-    largestBatch = Math.max(largestBatch, writes);
+    batches.push(writes);
     scheduler.recentMs += given.syncMs(writes);
     const syncedMs = scheduler.recentMs;
     for (const write of batch) {
@@ -57,7 +57,7 @@ function runBurst(given: {
     queue.advance();
   }
   expect(queue.size).toBe(0);
-  return { tookMs: scheduler.recentMs, largestBatch };
+  return { tookMs: scheduler.recentMs, batches, largestBatch: Math.max(...batches) };
 }
 
 it("does not idle behind a slow disk until queued writes time out", () => {
@@ -103,6 +103,11 @@ it("adds only a few small writes to the window for that shortage", () => {
     return proposed.length;
   };
   expect([proposedOf(100), proposedOf(65_536), proposedOf(1e6)]).toEqual([128, 8, 1]);
+});
+
+it("keeps expensive small writes out of that window, once their cost is known", () => {
+  const { batches } = runBurst({ writes: 400, bytes: 100, applyMs: 2, syncMs: () => 1, isShortOfCpu: true });
+  expect(Math.max(...batches.slice(1))).toBeLessThanOrEqual(9);
 });
 
 it("learns from a few expensive writes in a row, and not from a single one", () => {

@@ -1,3 +1,4 @@
+import { statSync } from "node:fs";
 import type { MemberId } from "@quorate/common";
 import type { Fingerprint } from "./fingerprint.js";
 import { memberFilesOf } from "./member-files/member-files.js";
@@ -11,6 +12,8 @@ export type DataOrigin = Readonly<{
   snapshot?: Fingerprint | undefined;
   /** The applied index of the restored database. */
   restoredIndex?: number | undefined;
+  /** The `fileStampOf` the database whose fingerprint the restore has taken. The first start removes it. */
+  fileStamp?: string | undefined;
   /** Tells apart clusters that were restored from the same snapshot. Absent until the first request is applied. */
   generation?: string | undefined;
   /** The cluster has had a member that records no origin: etcd, or an early release. */
@@ -18,6 +21,12 @@ export type DataOrigin = Readonly<{
   /** The members whose data is still to be compared with this member's. Absent until a quorum has the same data. */
   unverified?: readonly MemberId[] | undefined;
 }>;
+
+/** A text that changes when a file is written to or replaced, but not when it is renamed. @throws the system's error. */
+export function fileStampOf(path: string): string {
+  const { ino, size, mtimeNs } = statSync(path, { bigint: true });
+  return `${ino}-${size}-${mtimeNs}`;
+}
 
 /** Reads the contents of a member's file `origin`. */
 export function decodeOrigin(text: string | undefined): DataOrigin | undefined {

@@ -6,7 +6,7 @@ export { confStateFromJson, confStateOf, confStateToJson } from "./conf-state-js
 export { checkConversion } from "./conversion/convert-in-place.js";
 export { checkFreeSpaceAsync } from "./conversion/free-space.js";
 export { copyKeyHistory } from "./copy-key-history.js";
-export { decodeOrigin, encodeOrigin, writeOrigin } from "./data-origin.js";
+export { decodeOrigin, encodeOrigin, fileStampOf, writeOrigin } from "./data-origin.js";
 export { checkDigest } from "./database-file.js";
 export { usageMessageOf } from "./database-usage.js";
 export { readMeta } from "./etcd-database.js";

@@ -3,7 +3,7 @@ import type { StoredRecord } from "@quorate/mvcc";
 import { hasForeignLog } from "@quorate/mvcc/internal";
 import { buildOwnDatabase, copyOwnDatabase } from "./build-database.js";
 import { confStateOf } from "./conf-state-json.js";
-import { writeOrigin } from "./data-origin.js";
+import { fileStampOf, writeOrigin } from "./data-origin.js";
 import { checkDigest, type DatabaseFile, endsWithDigest, openDatabaseFile } from "./database-file.js";
 import { checkStorageVersion, compactionOf, readMeta } from "./etcd-database.js";
 import { FingerprintHash } from "./fingerprint.js";
@@ -147,5 +147,5 @@ function compactionAfter(source: DatabaseFile, bumpRevision: number | undefined)
 function recordOrigin(path: string, hash: FingerprintHash, restoredIndex: number): void {
   using database = new QuorateDatabase(path);
   const snapshot = hash.finish(database);
-  if (snapshot !== undefined) writeOrigin(path, { snapshot, restoredIndex });
+  if (snapshot !== undefined) writeOrigin(path, { snapshot, restoredIndex, fileStamp: fileStampOf(path) });
 }

@@ -6,6 +6,7 @@ import type { ClusterId, LeaseId, LogIndex, MemberId, Term } from "@quorate/comm
 import { checkDatabase, type DataFormat, type Mvcc, openMvcc } from "@quorate/mvcc";
 import { changeBuckets } from "@quorate/mvcc/internal";
 import { afterEach, describe, expect, it } from "vitest";
+import { fileStampOf } from "../src/data-origin.js";
 import { fingerprintOf, openDatabaseFile, readOrigin, restoreSnapshot, statusOf } from "../src/index.js";
 import { memberPaths } from "../src/member-directory.js";
 import { ports, removeScratch, scratchDirectory } from "./scratch.js";
@@ -64,7 +65,7 @@ async function restore(snapshot: string, options: { skipsDigest?: boolean; bumpR
   checkDatabase(path);
   const file = openDatabaseFile(path);
   const status = statusOf(file);
-  expect(readOrigin(path)).toEqual({ snapshot: fingerprintOf(file), restoredIndex: 1 });
+  expect(readOrigin(path)).toEqual({ snapshot: fingerprintOf(file), restoredIndex: 1, fileStamp: fileStampOf(path) });
   file.close();
   return { path, isRebuilt, status };
 }

@@ -5,7 +5,7 @@ import { existsSync } from "node:fs";
 import type { Logger } from "@quorate/common";
 import { type DataDirectoryView, openDirectory, staleMarkers, type MarkerWrite } from "@quorate/core/origin";
 import { DatadirError, type Fingerprint, fingerprintOf, type LogMark, type MemberFiles } from "@quorate/datadir";
-import { QuorateDatabase, readMeta } from "@quorate/datadir/internal";
+import { fileStampOf, QuorateDatabase, readMeta } from "@quorate/datadir/internal";
 import type { OriginRecord } from "@quorate/features/origin";
 import type { Recovered } from "@quorate/wal";
 import { RecoverError } from "./recover-error.js";
@@ -29,9 +29,11 @@ export async function loadOrigin(
 /** @param snapshotRecord the snapshot record of the log, which only the fingerprint needs. */
 export function directoryOf(files: MemberFiles, snapshotRecord?: LogMark): DataDirectoryView {
   const { database } = files.places;
+  const hasDatabase = existsSync(database);
   return {
     markers: files,
-    hasDatabase: existsSync(database),
+    hasDatabase,
+    fileStamp: hasDatabase ? fileStampOf(database) : undefined,
     fingerprint: () => snapshotRecord && fingerprintAt(database, snapshotRecord),
   };
 }

@@ -48,6 +48,8 @@ export type LogShape = Readonly<{
 export type DataDirectoryView = Readonly<{
   markers: Markers;
   hasDatabase: boolean;
+  /** Identifies the database's file as it is now. */
+  fileStamp?: string | undefined;
   /**
    * A digest of the database's content and its revision, for which the whole database is read. Undefined if the
    * database is empty, or is not at the log's snapshot record.
@@ -79,6 +81,11 @@ export function openDirectory(
   let record = isEmpty ? undefined : storedRecord(directory);
   const writes: MarkerWrite[] = [];
   const looksRestored = log.snapshot?.term === 1 && !log.hasEntries && hasDatabase;
+  if (record?.fileStamp !== undefined) {
+    // The restore's fingerprint holds only for the file that it wrote, which may have been replaced since.
+    const { fileStamp, ...rest } = record;
+    record = looksRestored && fileStamp !== directory.fileStamp ? undefined : rest;
+  }
   const isMigrated = markers.has("migration");
   // Earlier releases stated no origin during a migration, so peers may have this snapshot without saying so.
   if (isMigrated && record?.snapshot !== undefined && !isVerified(record)) {

@@ -13,14 +13,18 @@ it("a new restore replaces the generation of an earlier one that was never verif
   expect(record).toEqual({ snapshot, restoredIndex: 3 });
 });
 
-it("a start does not read the database for a fingerprint that the restore has recorded", () => {
+it("a start takes the restore's fingerprint, unless the database was replaced", () => {
   const log = { hasHardState: true, snapshot: { index: 3, term: 1 }, hasEntries: false };
-  const text = `${JSON.stringify({ snapshot, restoredIndex: 3 })}\n`;
+  const text = `${JSON.stringify({ snapshot, restoredIndex: 3, fileStamp: "a" })}\n`;
   const markers = {
     has: (file: string) => file === "origin",
     read: (file: string) => (file === "origin" ? text : undefined),
   };
-  const recorded = openDirectory(log, { markers, hasDatabase: true, fingerprint: () => expect.unreachable() });
+  const directory = { markers, hasDatabase: true, fileStamp: "a", fingerprint: () => expect.unreachable() };
+  const other = { digest: "cccc", revision: 7 };
+  const replaced = openDirectory(log, { ...directory, fileStamp: "b", fingerprint: () => other });
+  expect(replaced.record).toEqual({ snapshot: other, restoredIndex: 3 });
+  const recorded = openDirectory(log, directory);
   const none = { has: () => false, read: () => undefined };
   expect(recorded).toEqual(openDirectory(log, { markers: none, hasDatabase: true, fingerprint: () => snapshot }));
 });

@@ -2,6 +2,7 @@ import { X509Certificate } from "node:crypto";
 import {
   appendFileSync,
   existsSync,
+  mkdirSync,
   mkdtempSync,
   readdirSync,
   readFileSync,
@@ -123,7 +124,19 @@ describe("--environment-file", () => {
   it("bootstraps a member once, in the directory that systemd reads from the file", async () => {
     expect(await on("bootstrap")).toMatchObject({ exitCode: 0 });
     expect(readMemberLog(at(`${data}/member/wal`))).toMatchObject({ entries: [], hardState: undefined });
+    rmSync(at("m1/quorate.env.bootstrapped"));
     expect(await on("bootstrap")).toMatchObject(failure("not empty"));
+  });
+
+  it("bootstraps a member that has lost its data only for another cluster", async () => {
+    await on("bootstrap");
+    rmSync(at(data), { recursive: true });
+    expect(await on("bootstrap")).toMatchObject(failure("has been bootstrapped before"));
+    appendFileSync(at("m1/quorate.env"), `ETCD_INITIAL_CLUSTER_TOKEN=other\nETCD_BACKUP_URL=file://${at("new")}\n`);
+    // The share may only be unmounted.
+    expect(await on("bootstrap")).toMatchObject(failure("cannot tell whether"));
+    mkdirSync(at("new"));
+    expect(await on("bootstrap")).toMatchObject({ exitCode: 0 });
   });
 
   it("gives the object store the file's credentials, and not the shell's", async () => {

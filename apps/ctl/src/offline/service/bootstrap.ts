@@ -1,3 +1,4 @@
+import { silentLogger } from "@quorate/common";
 import { formatId } from "@quorate/common/internal";
 import { bootstrapMember } from "@quorate/datadir/internal";
 import { defineCommand } from "../../cli/command.js";
@@ -9,10 +10,10 @@ import { clockOf, consoleLog } from "../console-log.js";
 import { withFileFailures } from "../file-failure.js";
 import { deriveIdentity } from "../new-member.js";
 import { requireArguments, requireFlags } from "../offline-flags.js";
+import { recordBootstrap, refuseExistingArchive, refuseSecondBootstrap } from "./earlier-cluster.js";
 import { readServiceSettings } from "./environment-file.js";
 import { findRunningPeers } from "./running-peers.js";
 import { checkAbsolute, createServiceData } from "./service-data.js";
-import { silentLogger } from "@quorate/common";
 
 export const bootstrap = defineCommand({
   name: "bootstrap",
@@ -20,7 +21,8 @@ export const bootstrap = defineCommand({
   long: `Creates the data directory of a member of ETCD_INITIAL_CLUSTER. Run it once on each host, before the first start. The members can then start in any order.
 
 A member with ETCD_JOIN and without data only ever joins a running cluster, so lost disks cannot turn into an empty cluster by accident.
-Do not run this command again for a member that has lost its data: just start that member, or restore a backup if all are lost.`,
+Do not run this command again for a member that has lost its data: just start that member, or restore a backup if all are lost.
+The command refuses if a peer has seen the member run, if ETCD_BACKUP_URL has a backup, or if it has left <environment file>.bootstrapped for this cluster.`,
   flags: { "environment-file": { kind: "strings", help: "the member's environment file (required)" } },
   async run(context) {
     requireArguments(context, 0);
@@ -58,10 +60,16 @@ Do not run this command again for a member that has lost its data: just start th
         `member ${peer.name} runs a cluster that does not expect a first start of ${name}. Start ${name} without a bootstrap, and it joins that cluster.`,
       );
     }
+    const [file = ""] = files;
+    const described = `member ${name} of cluster ${formatId(identity.cluster)}`;
+    refuseSecondBootstrap(file, described);
+    await withFileFailures(() => refuseExistingArchive(settings, io));
     const target = { dataDir: settings["data-dir"] as string, walDir: settings["wal-dir"] };
     await createServiceData({ settings, files, target }, context, () =>
       bootstrapMember({ ...target, ...identity }, { clock: clockOf(io), logger: consoleLog(io) }),
     );
+    const warning = recordBootstrap(file, described);
+    if (warning !== undefined) context.warn(warning);
     context.printText((page) => page.line(`Member ${name} is ready to found cluster ${formatId(identity.cluster)}`));
     return undefined;
   },

@@ -1,6 +1,6 @@
-import { appendFileSync, chownSync, readdirSync, statSync, writeFileSync } from "node:fs";
+import { appendFileSync, chownSync, readdirSync, rmSync, statSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { isInstalled, memberBinary } from "@quorate/tests-harness";
+import { isInstalled, memberBinary, until } from "@quorate/tests-harness";
 import { describe, expect, it } from "vitest";
 import { Hosts, succeed } from "./deployed-hosts.js";
 
@@ -8,6 +8,7 @@ const all = ["m1", "m2", "m3"];
 const timeout = 600_000;
 const ready = "ready to serve client requests";
 const waiting = "waiting to join the cluster";
+const hasRival = "has another cluster";
 const enableAuth = `ctl user add root --interactive=false <root.password; ctl user add member --no-password
   for user in root member; do ctl user grant-role $user root; done; ctl auth enable`;
 
@@ -37,6 +38,10 @@ describe("a deployed cluster", () => {
     await hosts.eventually("ctl backup now");
 
     await hosts.lose(...all);
+    expect((await hosts.on("m1", "bootstrap")).log).toMatch(/has been bootstrapped before/);
+    // A new host has only the archive to tell it.
+    rmSync(`${hosts.fileOf("m1")}.bootstrapped`);
+    expect((await hosts.on("m1", "bootstrap")).log).toMatch(/has the backup of a cluster that has already run/);
     await Promise.all(all.map((name) => hosts.start(name).printed("quorateutl backup restore")));
     const diagnosis = await hosts.shell('"$CLIENT" diagnose --command-timeout=1s');
     expect(diagnosis.log).toMatch(/restore one from a backup/);
@@ -53,7 +58,7 @@ describe("a deployed cluster", () => {
     await hosts.eventually("ctl backup now && ctl backup status");
   });
 
-  it("keeps the survivor's data when two members are lost, and restores its snapshot", { timeout }, async () => {
+  it("keeps the survivor's data when two members are lost, and restores it only once", { timeout }, async () => {
     const hosts = new Hosts();
     await hosts.deploy(all);
     // A member that was never bootstrapped waits, and then joins.
@@ -73,15 +78,32 @@ describe("a deployed cluster", () => {
     await hosts.eventually(`ETCDCTL_ENDPOINTS=${survivor} ctl snapshot save survivor.db`);
     expect(all.filter((name) => hosts.hasLog(name))).toEqual(["m1"]);
 
-    await hosts.lose("m1");
-    expect(await hosts.on("m1", "snapshot", "restore", "admin/survivor.db")).toMatchObject({ code: 0 });
-    hosts.start("m1");
+    // The operator restores every host, as with etcd, and starts them together.
+    await hosts.lose(...all);
+    const restore = async (name: string) =>
+      expect(await hosts.on(name, "snapshot", "restore", "admin/survivor.db")).toMatchObject({ code: 0 });
+    await Promise.all(all.map(restore));
+    const members = all.map((name) => ({ name, member: hosts.start(name) }));
+    const having = (text: string) => members.filter(({ member }) => member.log.includes(text)).map(({ name }) => name);
+    const hasDecided = () => having(ready).length + having(hasRival).length === all.length;
+    await until("each member to serve or to give way", hasDecided, { withinMs: 180_000 });
+    expect(having(ready)).toHaveLength(1);
+    // The refusal outlasts a restart while that cluster is down.
+    await hosts.stop(...all);
+    await Promise.all(having(hasRival).map((name) => hosts.start(name).printed(waiting)));
+    await hosts.lose(...having(hasRival));
+    for (const name of all) hosts.start(name);
     await hosts.serve(all, "greeting", "hello");
 
     await hosts.deploy(["m4"], `--join=${survivor}`);
     expect((await hosts.on("m4", "bootstrap")).log).toMatch(/needs no bootstrap/);
     hosts.start("m4");
     await hosts.serve([...all, "m4"], "greeting", "hello");
+
+    // This host knows no peer URLs, so only its start finds the running cluster.
+    await hosts.lose("m4");
+    await restore("m4");
+    await hosts.start("m4").printed(hasRival);
   });
 
   // Only root can give files away.

@@ -103,7 +103,7 @@ export async function hasSuccessor(
 ): Promise<"yes" | "no" | "unknown"> {
   for (let round = 1; round <= successorChecks.count; round++) {
     for (const url of urls) {
-      const members = await listAt(url, ports);
+      const members = (await listAt(url, ports))?.members;
       if (members === undefined) continue;
       const listed = members.flatMap((member) => (member.id === id ? [] : member.peerURLs));
       const owners = await Promise.all(peerUrls.filter((own) => listed.includes(own)).map(ports.ownerOf));
@@ -115,11 +115,12 @@ export async function hasSuccessor(
   return "unknown";
 }
 
-async function listAt(url: string, ports: JoinPorts): Promise<readonly MemberRecord[] | undefined> {
+/** @returns undefined if the member at this client URL does not list its cluster. */
+export async function listAt(url: string, ports: Pick<JoinPorts, "connect">): Promise<ClusterView | undefined> {
   let endpoint: JoinEndpoint | undefined;
   try {
     endpoint = ports.connect(url);
-    return (await endpoint.list()).members;
+    return await endpoint.list();
   } catch (error) {
     if (error instanceof TransientJoinError || error instanceof JoinRefused) return undefined;
     throw error;

@@ -4,10 +4,12 @@ import type { PeerTls } from "@quorate/transport";
 import { bootstrapFailed, StartFailureError, withAdvice } from "../../failure/start-failure.js";
 import { peerTlsOf } from "../../serving/listen/peer-tls.js";
 import type { ConfirmForce } from "../../member/member-options.js";
-import type { MemberIdentity, StartHost } from "../start/host.js";
+import type { MemberIdentity, PeerHistories, StartHost } from "../start/host.js";
+import type { StartPorts } from "../start/start-ports.js";
 import type { StartContext } from "./daemon.js";
 import { confirmMoveWith } from "../start/cluster/confirm-move.js";
 import { discoverCluster } from "../start/cluster/discover-cluster.js";
+import { findRival } from "../start/cluster/find-rival.js";
 import { writeLines } from "../../config/log-line.js";
 import type { HttpGet } from "../start/cluster/remote-cluster.js";
 import { guardRepeatedForce } from "../start/cluster/repeated-force.js";
@@ -32,7 +34,7 @@ export class DaemonHost implements StartHost {
   readonly etcd: NonNullable<StartHost["etcd"]>;
   readonly join: StartHost["join"];
   /** Exchanges what members remember of each other, by which a starting member finds out that it has lost data. */
-  readonly histories: StartHost["histories"];
+  readonly histories: PeerHistories;
   readonly clusterState: StartHost["clusterState"];
   readonly lock: StartHost["lock"];
   readonly createLogDirectory: StartHost["createLogDirectory"];
@@ -89,6 +91,13 @@ export class DaemonHost implements StartHost {
       load: async () =>
         (await import("../start/cluster/join-access.js")).joinAccess(config, join, { httpGet, instanceId }),
     };
+  }
+
+  async findRival(cluster: string, { clock, logger }: StartPorts): Promise<string | undefined> {
+    const { join, histories } = this;
+    if (join === undefined || join.urls.length === 0) return undefined;
+    const { name, bootstrap } = this.#context.config;
+    return findRival({ name, cluster, initialCluster: bootstrap.initialCluster }, { histories, join, clock, logger });
   }
 
   async identify({ hasLog }: Readonly<{ hasLog: boolean }>): Promise<MemberIdentity> {

@@ -15,12 +15,13 @@ import { decodeSnapshotRecord } from "@quorate/datadir/internal";
 import { Metadata } from "@quorate/proto";
 import { decodeEntry } from "@quorate/raft";
 import { type LogReadResult, readLog } from "@quorate/wal/internal";
+import { JoinRefused } from "../join/join-ports.js";
 import { sleep } from "../join/retry-endpoints.js";
 import { directoryOf } from "../../member/load-origin.js";
 import type { MemberSettings } from "../../member/member-options.js";
 import type { StartHost } from "./host.js";
 import { storedMembers } from "./inspect.js";
-import { type OutdatedLog, readOutdatedLogMarker } from "../../member/outdated-log.js";
+import { markLogOutdated, type OutdatedLog, readOutdatedLogMarker } from "../../member/outdated-log.js";
 import type { PeerVerdict } from "./plan.js";
 import type { StartPorts } from "./start-ports.js";
 
@@ -42,7 +43,7 @@ export type LocalEvidence = Readonly<{
   origin(): OriginStatement;
 }>;
 
-/** @throws WalError, MvccError. */
+/** @throws WalError, MvccError, JoinRefused. */
 export async function askPeers(
   settings: MemberSettings,
   ports: StartPorts,
@@ -56,6 +57,9 @@ export async function askPeers(
   if (histories === undefined || (!isFresh && outdated?.acknowledged === undefined)) return "unknown";
   const members = await findMembers(settings, host);
   const ids = members.map(({ id }) => id.toString(16));
+  // A learner may have been promoted in the entries that this log lacks.
+  const peers = members.filter(({ id }) => id !== member);
+  if (peers.length === 0 && outdated !== undefined) return "unknown";
   const startMs = clock.monotonicMs();
   // Publish this member's own history, because a peer may be waiting in the same step.
   // "empty" is the statement of a member without data, so this one claims no origin yet.
@@ -69,9 +73,11 @@ export async function askPeers(
     uptimeMs: clock.monotonicMs() - startMs,
   }));
 
-  // A learner may have been promoted in the entries that this log lacks.
-  const peers = members.filter(({ id }) => id !== member);
-  if (peers.length === 0) return outdated === undefined ? "no" : "unknown";
+  if (peers.length === 0) {
+    const rival = await host.findRival?.(cluster, ports);
+    if (rival !== undefined) throw giveWayTo(rival, ports);
+    return "no";
+  }
   const local = { member: member.toString(16), cluster, members: ids, isFresh, outdated, origin };
   for (;;) {
     const peerHistories = await Promise.all(
@@ -86,6 +92,16 @@ export async function askPeers(
     }
     await sleep(clock, peerWait.pauseMs, undefined);
   }
+}
+
+/** The marker keeps a supervisor's next attempt from starting a second cluster while the rival is down. */
+function giveWayTo(rival: string, { clock, files }: StartPorts): JoinRefused {
+  const error = new JoinRefused(
+    `this member was restored as a cluster of one, but ${rival} has another cluster`,
+    "Only one member is restored, and the others rejoin it. Empty this member's data and log directories, and start it again. To use this backup instead of that cluster's data, stop all members, move their data aside, and restore only one.",
+  );
+  markLogOutdated(files, error, clock.wallMs());
+  return error;
 }
 
 export function verdictOf(peer: PeerHistory | undefined, local: LocalEvidence, wallMs: number): PeerVerdict {

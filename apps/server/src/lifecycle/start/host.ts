@@ -4,6 +4,7 @@ import type { JoinAccess } from "../join/join-ports.js";
 import type { ConfirmMove, MemberSettings } from "../../member/member-options.js";
 import type { PeerRepair } from "./peer-repair.js";
 import type { PeerVerdict, DirectoryState, RefusalReason } from "./plan.js";
+import type { StartPorts } from "./start-ports.js";
 
 /** The identity of a member as derived from its settings and its peers, where its WAL does not provide it. */
 export type MemberIdentity = Readonly<{
@@ -40,6 +41,8 @@ export interface StartHost {
   readonly join?: Join | undefined;
   /** Absent: no peer can be asked. */
   readonly histories?: PeerHistories | undefined;
+  /** For a member that was restored as a cluster of one: names a member whose other cluster takes precedence. */
+  readonly findRival?: ((cluster: string, ports: StartPorts) => Promise<string | undefined>) | undefined;
   /** Asks the peers whether this member's peer URLs were updated while it was stopped. */
   readonly confirmMove?: ConfirmMove | undefined;
   readonly clusterState: "new" | "existing";

@@ -2,7 +2,6 @@ import { X509Certificate } from "node:crypto";
 import {
   appendFileSync,
   existsSync,
-  mkdirSync,
   mkdtempSync,
   readdirSync,
   readFileSync,
@@ -133,9 +132,9 @@ describe("--environment-file", () => {
     rmSync(at(data), { recursive: true });
     expect(await on("bootstrap")).toMatchObject(failure("has been bootstrapped before"));
     appendFileSync(at("m1/quorate.env"), `ETCD_INITIAL_CLUSTER_TOKEN=other\nETCD_BACKUP_URL=file://${at("new")}\n`);
-    // The share may only be unmounted.
+    writeFileSync(at("new"), "");
     expect(await on("bootstrap")).toMatchObject(failure("cannot tell whether"));
-    mkdirSync(at("new"));
+    rmSync(at("new"));
     expect(await on("bootstrap")).toMatchObject({ exitCode: 0 });
   });
 

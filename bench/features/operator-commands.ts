@@ -40,7 +40,7 @@ async function backUp(keys: number): Promise<string> {
   await using member = await MemberProcess.prepare({ flags: [`--backup-url=${url}`] });
   member.start();
   await member.waitForPort(member.clientPort);
-  await using client = createClient({ endpoints: member.clientUrl });
+  await using client = createClient({ endpoints: member.clientUrl, timeoutMs: 60_000, retryWrites: "always" });
   await until("the member to serve", () => client.text.put("key/0", ""));
   for (let first = 0; first < keys; first += batchKeys) {
     await Promise.all(

@@ -30,6 +30,25 @@ async function replay(name: string, attempt = 1): Promise<void> {
   }
 }
 
+const rejection = (message: string) => ({ exit: 128, stdout: "", stderr: `Error: ${message}\n` });
+const unknownMember = rejection('no member has the name or ID "zz"; the members are m1 (<id>)');
+/** The steps that differ on purpose, by case and arguments. */
+const ownResults: Readonly<Record<string, Readonly<Record<string, object>>>> = {
+  "ctl/member-usage": {
+    "member remove zz": unknownMember,
+    "member update zz --peer-urls=http://{PEER4}": unknownMember,
+    "member promote zz": unknownMember,
+  },
+  "ctl/user-add": {
+    "user add e --interactive=false": rejection("empty password"),
+    "user add f:": rejection("empty password"),
+    "user add i --no-password --new-user-password=q": rejection(
+      "--no-password and --new-user-password exclude each other",
+    ),
+    "user list": { stdout: "a\nb\nc\nd\ng:pw\nh:pw\n" },
+  },
+};
+
 describe("the command line does as recorded", () => {
   for (const name of names) {
     it(name, { concurrent: !beforeVersionCheck.cases.test(name) }, async () => {
@@ -37,19 +56,10 @@ describe("the command line does as recorded", () => {
     });
   }
 
-  // A replay ends at its first difference, so the listed case says nothing about its later steps.
-  if (names.includes("ctl/user-add")) {
-    it("ctl/user-add, apart from the three users whose passwords are refused", async () => {
-      const recorded = parseCtlCase(readCase(testdata, "ctl/user-add"));
-      const rejection = (message: string) => ({ exit: 128, stdout: "", stderr: `Error: ${message}\n` });
-      const differences: Readonly<Record<string, object>> = {
-        "user add e --interactive=false": rejection("empty password"),
-        "user add f:": rejection("empty password"),
-        "user add i --no-password --new-user-password=q": rejection(
-          "--no-password and --new-user-password exclude each other",
-        ),
-        "user list": { stdout: "a\nb\nc\nd\ng:pw\nh:pw\n" },
-      };
+  // A replay ends at its first difference, so a listed case says nothing about its later steps.
+  for (const [name, differences] of Object.entries(ownResults).filter(([name]) => names.includes(name))) {
+    it(`${name}, with our own results where it differs`, async () => {
+      const recorded = parseCtlCase(readCase(testdata, name));
       const steps = recorded.steps.map((step) =>
         "argv" in step ? { ...step, ...differences[step.argv.slice(2).join(" ")] } : step,
       );

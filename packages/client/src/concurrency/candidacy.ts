@@ -70,6 +70,8 @@ export async function keepCampaigning<T>({ caller, leases }: WaitQueuePorts, can
 
 function isFinal(error: unknown): boolean {
   if (!(error instanceof ClientError)) return true;
+  // gRPC refuses a value that is too large with the status that also reports a full or busy cluster.
+  if (error.code === "etcd/resource-exhausted") return /larger than max/.test(error.message);
   const isMistake = /^client\/(bad-|other-cluster)/.test(error.code) || error.code === "etcd/lease-ttl-too-large";
   return isMistake || finalStatuses.has(error.status);
 }

@@ -1,6 +1,6 @@
 import { once } from "node:events";
-import { expect, it } from "vitest";
-import type { Leadership } from "../../src/index.js";
+import { expect, it, vi } from "vitest";
+import { ClientError, type Leadership } from "../../src/index.js";
 import { errorOf } from "../build.js";
 import { Simulation } from "../fake/simulation.js";
 
@@ -83,4 +83,14 @@ it("does not repeat a mistake", () =>
     await using client = simulation.client();
     const leading = client.election("boss").lead("ann", () => {}, { ttlSeconds: Number.NaN });
     expect(await errorOf(leading)).toMatchObject({ code: "client/bad-option" });
+  }));
+
+it("waits for a busy member, but not with a value that gRPC refuses", () =>
+  simulate(async (simulation) => {
+    await using client = simulation.client();
+    const election = client.election("boss");
+    const refusal = (message: string) => new ClientError({ code: "etcd/resource-exhausted", message });
+    const tooLarge = refusal("grpc: received message larger than max (5000081 vs. 2097152)");
+    vi.spyOn(election, "campaign").mockRejectedValueOnce(refusal("try again later")).mockRejectedValue(tooLarge);
+    expect(await errorOf(election.lead("ann", () => {}))).toBe(tooLarge);
   }));

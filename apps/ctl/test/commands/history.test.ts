@@ -223,6 +223,9 @@ describe("arguments about the past", () => {
     ["restore a --snapshot=a --rev=", "restore command needs --rev, the revision to go back to"],
     ["restore a --rev=5 --archive=", "--archive is empty"],
     ["log a --archive=file:///a --snapshot=a", "only one of --archive and --snapshot can be given"],
+    // Neither word is taken as a second key.
+    ["restore a --archive FILE:///a", "restore command needs --rev, the revision to go back to"],
+    ["restore a --archive file:/a", "restore command needs --rev, the revision to go back to"],
     ["log a --timeline=1", "--timeline needs --archive"],
     ["diff a --from=1 --temp-dir=a", "--temp-dir needs --archive or --snapshot"],
     ["restore a --rev=5 --max-txn-ops=1", "bad --max-txn-ops 1, expecting 2 or more"],

@@ -18,7 +18,7 @@ const ownArchive = "cluster";
 export const sourceFlags = {
   archive: {
     kind: "string",
-    optional: { value: ownArchive, takes: /^$|^[a-z0-9]+:\/\// },
+    optional: { value: ownArchive, takes: /^$|^[a-z0-9]+:\//i },
     help: "read the history from a backup archive: the cluster's own, s3://bucket/prefix or file:///path",
   },
   snapshot: { kind: "string", help: "read the history from a snapshot file" },

@@ -132,6 +132,12 @@ test("keys keep their bytes, and both command lines restore a snapshot", { timeo
     await member.printed(ready);
     await run(["sh", "-c", `"$0" put "$(printf 'a\\377')" "$(printf '\\200')"`, ctl], options);
     await run([ctl, "snapshot", "save", "backup.db"], options);
+    // These two set V8's flags.
+    await run(["sh", "-c", '"$0" dump a | "$0" load - --prefix=a --dest-prefix=b', ctl], options);
+    assert.equal(
+      await run(["sh", "-c", '"$0" dump b 2>/dev/null', ctl], options),
+      '{"key_base64":"Yv8=","value_base64":"gA=="}\n',
+    );
   }
   assert.equal(JSON.parse(await run([utl, "snapshot", "status", "backup.db", "-w", "json"], { cwd })).revision, 2);
   for (const [index, program] of [ctl, utl].entries()) {

@@ -14,7 +14,8 @@ import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { argumentOf, SecureStore, type Surroundings } from "./secure-store.js";
 
 const seed = Number(process.env.SEED ?? 1);
-const cases = process.env.QUORATE_TESTS === "quick" ? 7 : 42;
+const isQuick = process.env.QUORATE_TESTS === "quick";
+const cases = isQuick ? 7 : 42;
 const etcd = process.env.PEER_ETCD ?? "etcd";
 const lowLimits = ["--max-txn-ops=5", "--max-request-bytes=20000"];
 const servers = [
@@ -22,7 +23,8 @@ const servers = [
   { name: "Quorate with low limits", binary: undefined, flags: lowLimits, valueBytesMax: 15_000 },
   { name: "etcd", binary: etcd, flags: [], valueBytesMax: 1_500_000 },
   { name: "etcd with low limits", binary: etcd, flags: lowLimits, valueBytesMax: 15_000 },
-];
+  // A quick run has each program and each set of limits once.
+].filter(({ binary, flags }) => !isQuick || (binary === undefined) === (flags.length === 0));
 
 // Keys and values are strings with one character for each byte.
 const readable = ["app/", "\0", "\xff\xff"];

@@ -204,8 +204,8 @@ function read(argv: readonly string[]) {
 /** The values in a configuration by their paths, without the copy that is only shown. */
 function leavesOf(value: unknown, path = ""): ReadonlyMap<string, unknown> {
   if (path === "startLogFields") return new Map();
-  // The member reads these texts as a whole, and they have only the flags that were given.
-  if (path === "localSettings.texts") return new Map([[path, value]]);
+  // These are passed on whole: the texts have only the flags that were given, and a rotation is read when it is due.
+  if (path === "localSettings.texts" || path === "audit.rotation") return new Map([[path, value]]);
   if (typeof value !== "object" || value === null || Array.isArray(value)) return new Map([[path, value]]);
   const entries = Object.entries(value).flatMap(([key, part]) => [
     ...leavesOf(part, path === "" ? key : `${path}.${key}`),
@@ -243,6 +243,7 @@ describe("every setting is read by the member, refused, or said to have no effec
       `--cert-file=${join(files, "member.crt")}`,
       `--key-file=${join(files, "member.key")}`,
       `--trusted-ca-file=${join(files, "authority.crt")}`,
+      `--audit-log=${join(directory, "audit")}`,
       "--peer-auto-tls",
       "--auto-compaction-retention=1",
     ];

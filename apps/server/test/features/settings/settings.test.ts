@@ -2,6 +2,7 @@ import { type LogFields, type LogIndex, type MemberId, silentLogger } from "@quo
 import { AlarmType, SettingsChangeRequest, SettingsResponse } from "@quorate/proto";
 import { NamedValueChange } from "@quorate/proto/internal";
 import { DataGenerator } from "@quorate/tests-data";
+import { Metadata } from "@quorate/transport";
 import { describe, expect, it, vi } from "vitest";
 import { settingsCatalog } from "../../../src/config/cluster-settings.js";
 import type { ClusterHarness } from "../../support/cluster-harness.js";
@@ -170,7 +171,7 @@ it("needs root, and every member logs the author", async () => {
   await harness.must(m1, "Auth/UserGrantRole", { user: "root", role: "root" });
   await harness.must(m1, "Auth/AuthEnable", {});
   const as = async (name: string) => ({
-    metadata: new Map([
+    metadata: new Metadata([
       ["token", String((await harness.must(m1, "Auth/Authenticate", { name, password: "pw" })).token)],
     ]),
   });

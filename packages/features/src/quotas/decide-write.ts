@@ -21,9 +21,8 @@ const windowShare = 1 / 32;
 const windowKeysMin = 16;
 
 /** What one member may have in flight. A larger write goes alone. */
-function windowOf({ bytes, keys }: Limits): Amounts {
-  return { bytes: bytes * windowShare, keys: Math.max(windowKeysMin, keys * windowShare) };
-}
+const windowBytes = ({ bytes }: Limits): number => bytes * windowShare;
+const windowKeys = ({ keys }: Limits): number => Math.max(windowKeysMin, keys * windowShare);
 
 /**
  * Whether the write stays within the limits even if every other member has just had a full window, or a write like this
@@ -31,11 +30,10 @@ function windowOf({ bytes, keys }: Limits): Amounts {
  * meets the exact limit through any member.
  */
 export function isFarFromLimits({ limits, used, inFlight, largest }: Standing, otherMembers: number): boolean {
-  const window = windowOf(limits);
-  const isFar = (kind: keyof Amounts): boolean =>
-    limits[kind] === Infinity ||
-    used[kind] + inFlight[kind] + largest[kind] + otherMembers * Math.max(window[kind], largest[kind]) <= limits[kind];
-  return isFar("bytes") && isFar("keys");
+  const bytes =
+    used.bytes + inFlight.bytes + largest.bytes + otherMembers * Math.max(windowBytes(limits), largest.bytes);
+  const keys = used.keys + inFlight.keys + largest.keys + otherMembers * Math.max(windowKeys(limits), largest.keys);
+  return (limits.bytes === Infinity || bytes <= limits.bytes) && (limits.keys === Infinity || keys <= limits.keys);
 }
 
 /** The limit that the write exceeds, if any. One that adds no key passes a limit on keys that is already exceeded. */
@@ -46,8 +44,7 @@ export function exceededLimit(limits: Limits, used: Amounts, added: Amounts): ke
 
 export function fitsWindow({ limits, inFlight, largest }: Standing): boolean {
   if (inFlight.keys === 0) return true;
-  const window = windowOf(limits);
-  return inFlight.bytes + largest.bytes <= window.bytes && inFlight.keys + largest.keys <= window.keys;
+  return inFlight.bytes + largest.bytes <= windowBytes(limits) && inFlight.keys + largest.keys <= windowKeys(limits);
 }
 
 /**

@@ -9,13 +9,20 @@ export type Limits = Readonly<{ bytes: number; keys: number }>;
 export type Quota = {
   readonly prefix: string;
   limits: Limits;
+  /** Saves each write a lookup in the ledger. It is valid only after a call of `QuotaTable.ledger`. */
+  space: ReturnType<MemberStore["prefixes"]["spaceOf"]> | undefined;
   /** The most that this member's unapplied writes can add. */
   readonly inFlight: { bytes: number; keys: number };
 };
 
 export const unlimited: Limits = { bytes: Infinity, keys: Infinity };
 
-export const newQuota = (prefix: string): Quota => ({ prefix, limits: unlimited, inFlight: { bytes: 0, keys: 0 } });
+export const newQuota = (prefix: string): Quota => ({
+  prefix,
+  limits: unlimited,
+  space: undefined,
+  inFlight: { bytes: 0, keys: 0 },
+});
 
 export const quotedPrefix = ({ prefix }: Pick<Quota, "prefix">): string => quoteGoBytes(Buffer.from(prefix, "latin1"));
 
@@ -67,7 +74,9 @@ export class QuotaTable {
   /** The use of the prefixes. A snapshot from the leader replaces the store's ledger, so do not keep it. */
   ledger(): MemberStore["prefixes"] {
     const { prefixes } = this.#mvcc;
-    if (prefixes !== this.#ledger) prefixes.track(this.#quotas.keys());
+    if (prefixes === this.#ledger) return prefixes;
+    prefixes.track(this.#quotas.keys());
+    for (const quota of this.#quotas.values()) quota.space = undefined;
     this.#ledger = prefixes;
     return prefixes;
   }

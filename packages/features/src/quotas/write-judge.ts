@@ -106,8 +106,10 @@ export class WriteJudge {
     const { quota } = largest;
     const { prefix, limits, inFlight } = quota;
     const ledger = this.#table.ledger();
-    const keys = limits.keys === Infinity ? 0 : ledger.keysOf(prefix);
-    const used = { bytes: ledger.spaceOf(prefix).chargedBytes, keys };
+    quota.space ??= ledger.spaceOf(prefix);
+    const { space } = quota;
+    const keys = limits.keys === Infinity ? 0 : (space.keys ?? ledger.keysOf(prefix));
+    const used = { bytes: space.chargedBytes, keys };
     return { limits, used, inFlight, largest };
   }
 

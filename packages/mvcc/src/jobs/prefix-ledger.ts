@@ -90,7 +90,7 @@ export class PrefixLedger {
   }
 
   /** The space of a tracked prefix. The object follows later changes. */
-  spaceOf(prefix: string): Readonly<SpaceSums & { isMeasured: boolean }> {
+  spaceOf(prefix: string): Readonly<Account> {
     return this.#accounts.get(prefix) as Account;
   }
 

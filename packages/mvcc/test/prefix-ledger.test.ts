@@ -95,7 +95,7 @@ describe("the ledger of prefixes", () => {
   });
 
   it.each([
-    { keyBytes: 8, valueBytes: 1340, keptOneOf: 3 },
+    { keyBytes: 8, valueBytes: 1400, keptOneOf: 2 },
     { keyBytes: 8, valueBytes: 2100, keptOneOf: 1 },
     { keyBytes: 8, valueBytes: 0, keptOneOf: 3 },
     { keyBytes: 890, valueBytes: 0, keptOneOf: 2 },

@@ -3,7 +3,7 @@ import { AlarmType, SettingsChangeRequest, SettingsResponse } from "@quorate/pro
 import { NamedValueChange } from "@quorate/proto/internal";
 import { DataGenerator } from "@quorate/tests-data";
 import { Metadata } from "@quorate/transport";
-import { describe, expect, it, vi } from "vitest";
+import { assert, describe, expect, it, vi } from "vitest";
 import { settingsCatalog } from "../../../src/config/cluster-settings.js";
 import type { ClusterHarness } from "../../support/cluster-harness.js";
 import { clusters } from "../../support/clusters.js";
@@ -272,6 +272,26 @@ it("is refused without a quorum, and has no effect later", async () => {
   expect(await change(harness, { "log-level": "warn" })).toMatch(/no quorum|timed out|no leader|another member/);
   await harness.start(m2, m3);
   expect(harness.member(m1).state.namedValues.version).toBe(0n);
+});
+
+it("judges a member that is down or being repaired by its last release", async () => {
+  const harness = await mustStart();
+  const network = harness.networks.get(m1);
+  assert(network !== undefined);
+  const status = network.status.bind(network);
+  const changeBeside = async (capabilities: string[] | undefined): Promise<string> => {
+    vi.spyOn(network, "status").mockImplementation((id) => {
+      const real = status(id);
+      return real && id === m3 ? { ...real, capabilities } : real;
+    });
+    return change(harness, { "log-level": "warn" });
+  };
+  await harness.cluster.advance(500);
+  expect(await changeBeside([])).toBe("");
+  expect(await changeBeside(undefined)).toBe("");
+  for (const capabilities of [["leader-lease", "load-reports", "witness"], undefined, []]) {
+    expect(await changeBeside(capabilities)).toContain("member m3 runs 0.7.0, and");
+  }
 });
 
 it("is refused during a migration from etcd", async () => {

@@ -86,6 +86,7 @@ for (let second = 1; performance.now() < endMs; second++) {
   await observe(second).catch((error: Error) => adminFailures.push(error.message));
 }
 await Promise.all(floods);
+await observe(1); // The last writes may have set the peak.
 
 const { alarms } = await admin.call(rpcs.alarmList, {});
 const leaderChanges = (await leaderChangesSeen()) - changesBefore;

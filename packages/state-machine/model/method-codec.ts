@@ -10,7 +10,9 @@ const codecs = new Map<string, { request: MessageCodec<unknown>; response: Messa
 export function pathOf(method: string): string {
   if (method.startsWith("Lock/")) return `/v3lockpb.${method}`;
   if (method.startsWith("Election/")) return `/v3electionpb.${method}`;
-  return /^(Insight|Migration|Quota|Settings|Witness)\//.test(method) ? `/quoratepb.${method}` : `/etcdserverpb.${method}`;
+  return /^(Insight|Migration|Quota|Settings|Witness)\//.test(method)
+    ? `/quoratepb.${method}`
+    : `/etcdserverpb.${method}`;
 }
 
 /** The codecs of a method like "KV/Put". */

@@ -26,6 +26,7 @@ const rows = [
 const withoutRow: Readonly<Record<string, readonly string[]>> = {
   "identity.test.ts or real-remedies.ts follows it": ["when a quorum is reachable", "To join the cluster again"],
   "beginnings.test.ts follows it": ["If the new cluster is intended"],
+  "deployment.test.ts follows it": ["If all members have lost their data", "Only one member is restored"],
   "peer-paths.test.ts follows it": ["Make the proxy of every member", "have the proxy forward TCP"],
   "it reports progress, or warns a member that goes on": [
     "Recovering from snapshot",

@@ -16,7 +16,8 @@ export { ClientError, type ErrorCode, type LocalCode } from "./client-error.js";
 export type { ClientEvents, ClientLogger } from "./client-events.js";
 export type { Backoff, Clock } from "./clock.js";
 export { type Bytes, bytes, type Codec, json, prefixed, text } from "./codec.js";
-export { Election, type Leadership, type LeadOptions } from "./concurrency/election.js";
+export { Election } from "./concurrency/election.js";
+export type { Leadership, LeadOptions } from "./concurrency/leadership.js";
 export { Lock, type LockOptions } from "./concurrency/lock.js";
 // STM is software transactional memory, which `Client.transact` provides.
 export type { StmOptions } from "./concurrency/stm.js";

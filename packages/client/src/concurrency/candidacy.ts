@@ -1,5 +1,6 @@
 // The loop of `Election.lead`: one lease and one campaign for each term of office.
 import { checkType } from "@quorate/common";
+import type { CallOptions } from "../call-options.js";
 import { checked, checkNames, checkCallOptions } from "../checks.js";
 import { ClientError } from "../client-error.js";
 import { backoffMs } from "../clock.js";
@@ -8,7 +9,7 @@ import { follow } from "../interrupt.js";
 import type { HeldLease } from "../lease/held-lease.js";
 import type { AllNames } from "../option-names.js";
 import { StatusCode } from "../status-code.js";
-import type { Election, Leadership, LeadOptions } from "./election.js";
+import type { Leadership, LeadOptions } from "./leadership.js";
 import type { WaitQueuePorts } from "./wait-queue.js";
 
 const leadNames = { signal: "any", ttlSeconds: "any" } satisfies AllNames<LeadOptions>;
@@ -20,6 +21,12 @@ const finalStatuses: ReadonlySet<number | undefined> = new Set([
   StatusCode.Unauthenticated,
   StatusCode.Unimplemented,
 ]);
+
+/** The methods of `Election` that a candidate uses. */
+type Election = Readonly<{
+  campaign(lease: HeldLease, value: Bytes, options: CallOptions): Promise<Leadership>;
+  leader(): Promise<Readonly<{ createRevision: bigint }> | undefined>;
+}>;
 
 type Candidacy<T> = Readonly<{
   election: Election;

@@ -10,35 +10,8 @@ import { prefix } from "../span.js";
 import { traced } from "../tracing.js";
 import { acquire } from "./acquire.js";
 import { keepCampaigning } from "./candidacy.js";
+import type { Leadership, LeadOptions } from "./leadership.js";
 import { type WaitQueuePorts, type QueueKey, WaitQueue } from "./wait-queue.js";
-
-/** The leadership of an election. Disposing of it resigns. */
-export type Leadership = AsyncDisposable & {
-  /**
-   * Aborted when the lead is lost: with its lease, or because somebody has deleted its key. If it is never read, the loss goes to
-   * the lease's `signal` and `onLost`, and is otherwise an unhandled rejection.
-   */
-  readonly signal: AbortSignal;
-  /** The leader's key in the store. */
-  readonly key: Uint8Array;
-  /**
-   * The create revision of that key, which is a fencing token: it increases from leader to leader. `client.transact`
-   * compares it if the leadership is its `lock`.
-   */
-  readonly revision: bigint;
-  /** @internal The prefix of all candidates' keys. */
-  readonly queuePrefix: Uint8Array;
-  /** Publishes a new value to observers. @throws ClientError "client/not-leader" */
-  proclaim(value: Bytes, options?: CallOptions): Promise<void>;
-  /** Lets the next one lead. @throws ClientError */
-  resign(): Promise<void>;
-};
-
-/** The options of `Election.lead`. */
-export type LeadOptions = Pick<CallOptions, "signal"> & {
-  /** How long a leader that has died holds up its successor. Default 15. */
-  readonly ttlSeconds?: number | undefined;
-};
 
 /** An election by name: of all who campaign, one leads at a time. */
 export class Election {

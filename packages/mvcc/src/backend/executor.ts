@@ -20,7 +20,8 @@ import { type Connection, openForWriting, type WriterSettings } from "./format/s
 import { type ContentCounters, SizeEstimate } from "./rewrite/size-estimate.js";
 import { SizeMeasurement } from "./rewrite/size-measurement.js";
 import { upgradeFormat } from "./write/upgrade.js";
-import { type PrefixQuery, PrefixScan } from "./query/prefix-scan.js";
+import { PrefixScan } from "./query/prefix-scan.js";
+import type { PrefixQuery } from "../record/space-sums.js";
 import { UsageScan } from "./query/usage-scan.js";
 import { WriteBack } from "./file/write-back.js";
 import { BackendWriter } from "./write/writer.js";

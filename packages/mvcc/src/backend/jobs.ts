@@ -4,8 +4,7 @@
 import type { BucketChange, DataFormat } from "../mvcc.js";
 import type { MvccFault } from "../mvcc-error.js";
 import type { Latin1Span } from "../record/key-range.js";
-import type { SpaceSums } from "../record/space-sums.js";
-import type { PrefixQuery } from "./query/prefix-scan.js";
+import type { PrefixQuery, SpaceSums } from "../record/space-sums.js";
 import type { UsageQuery, UsageReport } from "../record/usage-tally.js";
 import type { PartitionEdits } from "./format/partitions.js";
 import type { CompressionSavings } from "./format/compression-savings.js";

@@ -1,11 +1,10 @@
 import type { Logger } from "@quorate/common";
 import { parseJsonText, prefixEnd } from "@quorate/common/internal";
-import type { PrefixQuery } from "../backend/query/prefix-scan.js";
 import type { BucketChange, Mvcc } from "../mvcc.js";
 import type { FileOwner } from "../owner/file-owner.js";
 import { bytesFromLatin1, keyRangeFromWire } from "../record/key-range.js";
 import { PrefixIndex } from "../record/prefix-index.js";
-import { addRecord, addSums, type SpaceSums } from "../record/space-sums.js";
+import { type PrefixQuery, addRecord, addSums, type SpaceSums } from "../record/space-sums.js";
 import { type Buckets, ledgerBucket } from "../write-buffer/buckets.js";
 import type { BufferedVersion } from "../write-buffer/memtable.js";
 import type { Scheduler } from "./scheduler.js";

@@ -26,3 +26,11 @@ export function addSums(sums: SpaceSums, added: Readonly<SpaceSums>, sign: 1 | -
   sums.dataBytes += sign * added.dataBytes;
   sums.chargedBytes += sign * added.chargedBytes;
 }
+
+/**
+ * Selects the rows that are summed for each prefix: all up to `lastRowId`, or those that a compaction will remove. The
+ * compaction to `from` has finished, and that to `to` has not begun.
+ */
+export type PrefixQuery = Readonly<
+  { prefixes: readonly string[] } & ({ lastRowId: number } | { from: number; to: number })
+>;

@@ -2,7 +2,7 @@ import type { Statement } from "better-sqlite3";
 import { latin1FromSlice } from "../../record/key-range.js";
 import { PrefixIndex } from "../../record/prefix-index.js";
 import { parseRecord } from "../../record/record.js";
-import { addRecord, type SpaceSums } from "../../record/space-sums.js";
+import { addRecord, type PrefixQuery, type SpaceSums } from "../../record/space-sums.js";
 import { readState } from "../format/backend-state.js";
 import { type Connection, rowKind } from "../format/schema.js";
 import { reportGarbage } from "../threads/garbage.js";
@@ -10,14 +10,6 @@ import { HistoryScan, type ScannedRow } from "./history-scan.js";
 import { concatenateSql, isPlaceholder, recordOrPlaceholderSql, rowIdOfPlaceholder } from "./large-records.js";
 import { prepareProbe, rowIdOfRevision } from "./row-id-search.js";
 import { valueBytesAt } from "./usage-scan.js";
-
-/**
- * Selects the rows that are summed for each prefix: all up to `lastRowId`, or those that a compaction will remove. The
- * compaction to `from` has finished, and that to `to` has not begun.
- */
-export type PrefixQuery = Readonly<
-  { prefixes: readonly string[] } & ({ lastRowId: number } | { from: number; to: number })
->;
 
 const sliceRows = 1024;
 const sliceBytesMax = 1024 * 1024;

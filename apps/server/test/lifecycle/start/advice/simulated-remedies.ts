@@ -3,7 +3,7 @@ import type { MemberId, PeerNetwork, PeerStatus } from "@quorate/common";
 import type { FindingKind } from "@quorate/core/condition";
 import { createFlow } from "@quorate/core/schedule";
 import { LoadCounter } from "@quorate/features/usage";
-import { DiagnoseResponse, SettingsChangeRequest } from "@quorate/proto";
+import { DiagnoseResponse, QuotaSetRequest, SettingsChangeRequest } from "@quorate/proto";
 import { reliableNetwork } from "@quorate/testkit/internal";
 import { DataGenerator, makeUndecodable } from "@quorate/tests-data";
 import { isModelWrite } from "@quorate/tests-harness";
@@ -191,6 +191,14 @@ export const simulatedRemedies: Remedies = {
     await site.remedy(kind, "Upgrade it", () => {
       report = {};
     });
+  },
+  "prefix-near-quota": async (kind) => {
+    const site = await start({ members: 1 });
+    const limit = (keysLimit: bigint) =>
+      site.harness.begin(m1, "Quota/Set", QuotaSetRequest.encode({ prefix: Buffer.from("/app/"), keysLimit }));
+    await site.fill(4, 100);
+    limit(5n);
+    await site.remedy(kind, "raise the limit", () => limit(50n));
   },
   "disk-filling": async (kind) => {
     const disk = { directory: "data", freeBytes: 2n, sizeBytes: 100n };

@@ -24,7 +24,7 @@ const rows: readonly (readonly [name: string, file: string, measures: string, sh
   ["requests", "requests/main.mjs", "throughput, latency, CPU time and memory beside a peer (the default)", "--no-peer --quick --rows get-hot"],
   ["latency", "latency/main.ts", "one client's latency at three distances", "--peer ETCD --seconds 1", [...network, "etcd"]],
   ["interfaces", "interfaces/main.ts", "the JSON gateway, proxies, locks, tokens and commands beside a peer", "--peer BUILD --keys 1000 --seconds 0.05 --turns 1 --rows watch-history,json,websocket,tls-get,proxy-watch,election,auth-get,ctl,snapshot-restore,scaling-du", ["go"]],
-  ["keys", "features/keys.ts", "`ls`, `dump` and `load` on few and many keys, and `load` beside `make-mirror`", "--keys 3000 --mirrored 1000 --no-goals", ["linux"]],
+  ["keys", "features/keys.ts", "`ls`, `dump` and `load` on few and many keys, and `load` beside `make-mirror`", "--keys 3000 --mirrored 1000 --no-goals", []],
   ["neighbors", "neighbors/main.ts", "a well-behaved client beside a noisy one", "--scenarios puts --seconds 1 --keys 1000", ["go"]],
   ["pods", "pods/main.ts", "gigabytes of Kubernetes pods, and maintenance on them", "--pods 10000 --pod-bytes 500 --phases list", ["go"]],
   ["control-plane", "control-plane/main.ts", "the store's cost under a Kubernetes control plane", "--nodes 1 --seconds 2", plane],

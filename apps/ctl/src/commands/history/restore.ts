@@ -4,7 +4,7 @@ import { ExitCode } from "../../exit-codes.js";
 import { argumentBytes } from "../../cli/argument-bytes.js";
 import { type CommandContext, defineCommand } from "../../cli/command.js";
 import type { FlagTable } from "../../cli/flag-table.js";
-import { pause } from "../member/observe-cluster.js";
+import { pause } from "../pause.js";
 import { badArguments } from "../message-forms.js";
 import { ClusterHistory } from "./cluster-history.js";
 import { type HistoryPoint, parseHistoryPoint } from "./history-point.js";

@@ -6,7 +6,8 @@ import type { Forms } from "../../output/forms.js";
 import { sanitizeForTerminal } from "../../output/terminal-text.js";
 import { isOutage } from "../probe-endpoints.js";
 import { findMember } from "./member-argument.js";
-import { observeCluster, pause } from "./observe-cluster.js";
+import { pause } from "../pause.js";
+import { observeCluster } from "./observe-cluster.js";
 import { judgeStop, type MemberState, type Verdict } from "./stop-verdict.js";
 
 const retryMs = 1000;

@@ -11,6 +11,7 @@ import { ExitCode } from "../../exit-codes.js";
 import { diagnoseAll } from "../diagnose-all.js";
 import { isOutage } from "../probe-endpoints.js";
 import type { ClusterState, WitnessState } from "./stop-verdict.js";
+import { pause } from "../pause.js";
 
 /** A member is up to date if it applies within this time what the cluster has committed. */
 const catchUpMs = 1000;
@@ -71,10 +72,6 @@ export async function observeCluster(context: Context, session: Session): Promis
     },
     witness: await observeWitness(session, conditions, timeoutMs),
   };
-}
-
-export function pause({ io }: Context, ms: number): Promise<void> {
-  return new Promise((resolve) => io.clock.after(ms, resolve));
 }
 
 /**

@@ -1,5 +1,5 @@
-import type { Context } from "../cli/command.js";
+import type { CommandContext } from "../cli/command.js";
 
-export function pause({ io }: Context, ms: number): Promise<void> {
+export function pause({ io }: Pick<CommandContext<never>, "io">, ms: number): Promise<void> {
   return new Promise((resolve) => io.clock.after(ms, resolve));
 }

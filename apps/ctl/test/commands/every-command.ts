@@ -45,6 +45,11 @@ const fitting: Readonly<Record<string, readonly string[]>> = {
   "config set": ["log-level", "debug"],
   "config get": ["log-level"],
   "config unset": ["log-level"],
+  "quota set": ["a", "--keys=1"],
+  "quota get": ["a"],
+  "quota remove": ["a"],
+  dump: ["a"],
+  load: ["-"],
   "witness add": ["file:///witness"],
   completion: ["bash"],
 };

@@ -27,7 +27,8 @@ describe("without an answer", () => {
       if (name === "snapshot save" && settings.unanswered === "silent") continue;
       it(`${name} ends in time with a sentence when ${io}`, async () => {
         const clock = hastyClock();
-        const run = await runFake(words, { ...settings, clock, stdin: "\n\n\n", passwords: ["pw", "pw"] });
+        const stdin = name === "load" ? '{"key":"a","value":"b"}\n' : "\n\n\n";
+        const run = await runFake(words, { ...settings, clock, stdin, passwords: ["pw", "pw"] });
         expect(run.exitCode).toBeGreaterThan(0);
         expect(run.stderr).toMatch(oneSentence);
         const reason =

@@ -53,7 +53,10 @@ export type ProcessSettings = Readonly<{ logLevel: LogLevel; samplingPerMillion:
 
 export function localSettingsOf(settings: Settings, isGiven: (name: SettingName) => boolean): LocalSettings {
   // A setting can also come from the name that it had in an older etcd.
-  const given = flagNames.filter((name) => isGiven(name) || settings[name] !== settingOf(name).default);
+  // A quota of 0 asks for the default.
+  const given = flagNames.filter(
+    (name) => settings[name] !== settingOf(name).default || (isGiven(name) && name !== "quota-backend-bytes"),
+  );
   return {
     texts: Object.fromEntries(given.map((name) => [name, textOf(name, settings[name])])),
     hasBackup: settings["backup-url"] !== "",

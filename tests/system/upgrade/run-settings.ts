@@ -117,6 +117,8 @@ test("every thread follows the settings, and snapshots and the backup keep them"
   for (const format of ["etcd", "sqlite"]) await ctl(member, "snapshot", "save", `--format=${format}`, path(format));
   await member.stop("SIGTERM");
   assert.deepEqual([debugLines(), putSpans], [1, 1]);
+  // The other tests need only the server of that release.
+  execFileSync("pnpm", ["run", "build", "--filter=@quorate/ctl"], { cwd: join(released, "../.."), stdio: "pipe" });
   // 0.7.0 skips the changes in the archive's log, but must not stop at them.
   execFileSync(join(dirname(released), "quorateutl"), ["backup", "verify", archive], { stdio: "pipe" });
 

@@ -2,7 +2,7 @@
 //
 // Makes docs/performance.md, the charts, bench/RESULTS.md and the README's table from the JSON in bench/results, which
 // `npm run figures` renews. `--check` changes nothing, and exits with 1 if they are not what it would make.
-import { existsSync, readFileSync, writeFileSync } from "node:fs";
+import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { makeChart } from "./chart.ts";
 import { makeDowntimeChart } from "./downtime-chart.ts";
@@ -20,11 +20,13 @@ export function makeReport() {
   const data = {
     plane: readResult("control-plane-three"),
     limitedPlane: readResult("control-plane-tiny"),
+    capacity: readResult("kubernetes-capacity"),
+    largest: readResult("kubernetes-largest"),
     light: readResult("control-plane-light"),
     goClient: readResult("go-client"),
     latency: readResult("latency"),
     interfaces: readResult("interfaces"),
-    restore: existsSync(join(root, "bench/results/restore.json")) ? readResult("restore") : undefined,
+    restore: readResult("restore"),
     clientLibrary: readResult("client-library"),
     pods: ["pods", "pods-random"].map(readResult),
     neighbors: readResult("neighbors"),

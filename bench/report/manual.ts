@@ -3,6 +3,7 @@ import { type ConnectionsRun, connectionsText } from "../connections/report.ts";
 import { type LightRun, lightText } from "../control-plane/light/report.ts";
 import { type PlaneRun, planeText } from "../control-plane/report.ts";
 import type { InterfacesRun } from "../interfaces/report.ts";
+import { type CapacityRun, capacityText } from "../kubernetes-capacity/manual.ts";
 import { type LatencyRun, latencyText } from "../latency/report.ts";
 import { type NeighborsResult, neighborsText } from "../neighbors/report.ts";
 import { type RestoreRun, restoreText } from "../restore/report.ts";
@@ -47,9 +48,10 @@ ${markdownTable(["largest member, over the fresh loads", "Quorate, MB", "etcd, M
 const weakPoints = `## Known weak points
 
 - **A lightly loaded member** [takes more CPU time and memory than etcd](#under-a-light-load). Much of the memory is Node's own, and the member [releases it in steps](reference/memory.md#near-the-limit).
+- **With 1,000 Kubernetes nodes**, a member [takes more CPU time than etcd](#with-thousands-of-kubernetes-nodes), and its slowest writes take longer. At every size it takes more memory, and writes more to disk.
 - **A single client** waits for the hand-off to the WAL thread, which does every sync so that a stalled disk cannot block the member. On a new member it also shares the CPUs with V8's compiler threads for the first seconds.
 - **An empty etcd starts sooner**, with [far less CPU time and memory](../bench/RESULTS.md#memory-start-time-and-other-costs), and \`etcdctl\` starts faster than \`quoratectl\`.
-- **Saving a snapshot**, a restore without the start that follows it, a hash, an offline defragmentation, a watch of a long history and joining an etcd cluster [take longer](#other-interfaces-and-commands) if the store has many small values.
+- **[A restore](#from-a-snapshot-to-the-first-read) takes longer.** Saving a snapshot, a hash, an offline defragmentation, a watch of a long history and joining an etcd cluster [take longer](#other-interfaces-and-commands) if the store has many small values.
 - **Maintenance of a large store** [can take longer than in etcd](#with-gigabytes-of-kubernetes-pods). An incompressible value is written to disk three times instead of twice.
 - **On saturated CPUs**, a large list or a member that catches up delays writes. Bulk writes can wait for seconds if the write buffer fills during a SQLite checkpoint, which \`quorate_mvcc_checkpoint_duration_seconds\` shows.
 - **With a cold database on a network volume**, writes can wait for seconds beside a list if the member has not yet read their keys into the page cache, or on slow cores just after a reboot.`;
@@ -66,11 +68,13 @@ const method = `## Method
 export function makeManual(data: {
   plane: PlaneRun;
   limitedPlane: PlaneRun;
+  capacity: CapacityRun;
+  largest: CapacityRun;
   light: LightRun;
   goClient: Run;
   latency: LatencyRun;
   interfaces: InterfacesRun;
-  restore: RestoreRun | undefined;
+  restore: RestoreRun;
   clientLibrary: LibraryRun;
   pods: PodsPair;
   neighbors: NeighborsResult;
@@ -81,11 +85,12 @@ export function makeManual(data: {
 }): string {
   const sections = [
     planeText(data.plane, data.limitedPlane),
+    capacityText(data.capacity, data.largest),
     lightText(data.light),
     goText(data.goClient),
     latencyText(data.latency),
     interfacesText(data.interfaces),
-    ...(data.restore === undefined ? [] : [restoreText(data.restore)]),
+    restoreText(data.restore),
     libraryText(data.clientLibrary),
     podsText(data.pods),
     neighborsText(data.neighbors),

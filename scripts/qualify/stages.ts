@@ -24,6 +24,7 @@ const peer = '--peer "$PEER_ETCD"';
 const soak = 'soak --previous "$PREVIOUS"';
 const pods = `pods ${peer}`;
 const plane = `control-plane ${peer} --scenario`;
+const capacity = `kubernetes-capacity ${peer}`;
 const witnessFaults = "gray-failures --witness --warm-up 3s --fault 10s";
 const faults = Object.keys(goals).filter((scenario) => scenario !== "quiet");
 /** The goals of a starved member are relative to etcd's downtime, which the short run does not measure. */
@@ -70,6 +71,8 @@ export const stages: readonly Stage[] = [
   published("pods", 270, pods),
   published("pods-random", 270, `${pods} --random`),
   published("gray-failures", 1040, `gray-failures ${peer} --warm-up 5s --fault 20s --scenarios ${faults}`),
+  published("kubernetes-capacity", 570, `${capacity} --nodes 1000,3000 --warm-up 20 --seconds 20`),
+  published("kubernetes-largest", 270, `${capacity} --largest --nodes 4000`),
   published("control-plane-tiny", 440, `${plane} tiny`, "cgroups"),
   published("control-plane-light", 760, `${plane} light`, "go"),
   published("latency", 170, `latency ${peer}`),

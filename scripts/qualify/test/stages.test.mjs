@@ -36,14 +36,14 @@ it("every suite has a stage, and every stage its own file", () => {
   assert.equal(new Set(stages.map(fileNameOf)).size, stages.length);
 });
 
-it("`npm run figures` renews every published result within 130 minutes", () => {
+it("`npm run figures` renews every published result within 150 minutes", () => {
   const figures = stages.filter(({ publishes }) => publishes !== undefined);
   const files = readdirSync(join(project, "bench/results")).filter((file) => file !== "gate");
   assert.deepEqual(
     files.filter((file) => !figures.some(({ publishes }) => `${publishes}.json` === file)),
     [],
   );
-  assert.ok(minutesOf(figures) <= 130, `${minutesOf(figures)} minutes`);
+  assert.ok(minutesOf(figures) <= 150, `${minutesOf(figures)} minutes`);
 });
 
 it("shards divide the stages evenly, and each stage belongs to exactly one", () => {

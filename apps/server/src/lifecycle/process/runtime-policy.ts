@@ -66,7 +66,7 @@ type PolicyState = Readonly<{
   /** The load is more than light until the first of these times, and heavy until the second. */
   busyUntilMs: number;
   heavyUntilMs: number;
-  /** Consecutive samples in which the member was starved. */
+  /** Consecutive samples in which the member was starved, or short of CPU time. */
   starvedSamples: number;
   /** Consecutive samples after a long pause that no CPU limit explains. */
   pausedSamples: number;
@@ -91,7 +91,7 @@ const loadLimits = [
   { of: "activeMs", perMs: 0.8, burst: 4000, isHeavy: true },
 ] as const;
 const loadLastsMs = 15_000;
-/** TurboFan needs up to 40 MB in each of two threads. A starved member runs it only in one of `starvedEvery` samples. */
+/** TurboFan needs up to 40 MB in each of two threads. Without CPU time to spare, it runs in one of `starvedEvery` samples. */
 const turbofan = { bytes: 96 * mebibyte, starvedEvery: 8 };
 /** A member is short of CPU time while its main thread waits for a CPU for more than this share of the time. */
 const waitShareMax = 0.2;
@@ -127,9 +127,12 @@ export function decideRuntime(limits: RuntimeLimits, phase: Phase, sample: LoadS
   };
   // Memory is given back at intervals, unless the load is heavy.
   const isDue = phase === "running" && sample.atMs >= Math.max(next.heavyUntilMs, next.releaseAtMs);
-  const last = state?.last ?? sample;
-  const isShortOfCpu = sample.cpuWaitMs - last.cpuWaitMs > waitShareMax * (sample.atMs - last.atMs);
+  const isShortOfCpu = waitsForCpu(state?.last ?? sample, sample);
   return { settings, isShortOfCpu, ...(isDue ? decideRelease(next, sample) : { action: "none", state: next }) };
+}
+
+function waitsForCpu(last: LoadSample, sample: LoadSample): boolean {
+  return sample.cpuWaitMs - last.cpuWaitMs > waitShareMax * (sample.atMs - last.atMs);
 }
 
 function initialState(last: LoadSample): PolicyState {
@@ -151,7 +154,7 @@ function initialState(last: LoadSample): PolicyState {
 function withLoad(state: PolicyState, sample: LoadSample): PolicyState {
   const { last } = state;
   const next = { ...state, last: sample, excess: [...state.excess] };
-  next.starvedSamples = sample.isStarved === true ? state.starvedSamples + 1 : 0;
+  next.starvedSamples = sample.isStarved === true || waitsForCpu(last, sample) ? state.starvedSamples + 1 : 0;
   next.pausedSamples = sample.wasPaused === true && !sample.wasThrottled ? state.pausedSamples + 1 : 0;
   // Frequent collections and emptied caches would take the little time that such a member has.
   const untilMs = sample.atMs + loadLastsMs;

@@ -15,6 +15,7 @@ function fixedFlags({ turbofanCalls }: RuntimeSettings): string[] {
       "--retain-maps-for-n-gc=200",
       "--memory-reducer-gc-count=0",
       "--minimum-invocations-after-ic-update=100",
+      "--concurrent-maglev-max-threads=1",
       `--invocation-count-for-turbofan=${turbofanCalls}`,
     ),
   ];

@@ -132,6 +132,17 @@ describe("the settings", () => {
     expect([await isShortAt(150), await isShortAt(250), await isShortAt(0)]).toEqual([false, true, false]);
   });
 
+  it("give TurboFan a small part of the time while the main thread waits for a CPU", async () => {
+    const { applied, open, run } = start();
+    open();
+    const runs = async (cpuWaitMs: number) => {
+      applied.length = 0;
+      await run(20, { cpuWaitMs });
+      return applied.filter(({ runsTurbofan }) => runsTurbofan).length / applied.length;
+    };
+    expect([await runs(500), await runs(100)]).toEqual([1 / 8, 1]);
+  });
+
   it("give TurboFan a small part of the time while the member is starved", async () => {
     const { applied, open, run } = start();
     open({ isStarved: true });

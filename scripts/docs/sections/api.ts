@@ -10,37 +10,39 @@ export function apiSections(repository: Repository): Sections {
   return {
     services: paragraphs(
       sortedEntries(Object.fromEntries(services)).map(
-        ([name, { methods }]) =>
-          `### ${name}\n\n${table(["Method", "Request", "Response", "JSON route"], methods.map(methodRow))}`,
+        ([name, { methods }]) => `### ${name}\n\n${table(["Method", "JSON route"], methods.map(methodRow))}`,
       ),
     ),
-    errors: errorTable(),
+    errors: errorTables(),
     limits: limitsTable(repository),
     snapshots: snapshotLimitsTable(repository),
   };
 }
 
-function methodRow(method: MethodDescriptor): string[] {
-  const message = (name: string, isStream: boolean): string =>
-    `${isStream ? "stream of " : ""}${code(name.slice(name.lastIndexOf(".") + 1))}`;
+function methodRow({ name, clientStreaming, serverStreaming, http }: MethodDescriptor): string[] {
+  const streams = [...(clientStreaming ? ["requests"] : []), ...(serverStreaming ? ["responses"] : [])];
   return [
-    code(method.name),
-    message(method.request, method.clientStreaming),
-    message(method.response, method.serverStreaming),
-    codeList(method.http.map(({ path }) => path)),
+    streams.length === 0 ? code(name) : `${code(name)} (streams ${streams.join(" and ")})`,
+    codeList(http.map(({ path }) => path)),
   ];
 }
 
-/** Several faults can share one public error. */
-function errorTable(): string {
-  const rows = Object.entries(Code).flatMap(([name, status]) => {
+/** One table for each status. Several faults can share one public error. */
+function errorTables(): string {
+  const errors = Object.entries(Code).flatMap(([name, status]) => {
     const faults = Object.entries(publicErrors).filter(([, error]) => error.status === status);
-    return sortedEntries(Object.groupBy(faults, ([, { message }]) => message)).map(([message, sharing = []]) => [
-      code(message),
-      `${name} (${status})`,
-      String(errorResponseOf({ code: status, message }).status),
-      codeList(sharing.map(([fault]) => fault)),
-    ]);
+    return sortedEntries(Object.groupBy(faults, ([, { message }]) => message)).map(([message, sharing = []]) => ({
+      title: `${name} (${status}), HTTP ${errorResponseOf({ code: status, message }).status}`,
+      row: [code(message), codeList(sharing.map(([fault]) => fault))],
+    }));
   });
-  return table(["Message", "gRPC status", "HTTP status", "Internal code"], rows);
+  return paragraphs(
+    [...Map.groupBy(errors, ({ title }) => title)].map(
+      ([title, group]) =>
+        `### ${title}\n\n${table(
+          ["Message", "Internal code"],
+          group.map(({ row }) => row),
+        )}`,
+    ),
+  );
 }

@@ -18,10 +18,25 @@ const exitMeanings: Readonly<Record<keyof typeof ExitCode, string>> = {
   BrokenPipe: "The reader of standard output has gone.",
 };
 
+type Entry = readonly [name: string, command: Command];
+type Flag = readonly [name: string, spec: FlagTable[string]];
+
+/** A flag that this many commands have is described once, for the commands that have this many such flags. */
+const sharedMin = 3;
+
 export function cliSections(): Sections {
+  const [online, offline] = [rootCommand("quoratectl"), offlineProgram("quorateutl")];
+  const offlineCommands = runnableBelow(offline, offline.name);
+  const commands = [...runnableBelow(online, online.name), ...offlineCommands];
+  const sharedOf = sharedFlagsAmong(commands);
+  const shared = new Map(commands.flatMap(([, command]) => sharedOf(command)));
+  for (const [name, command] of commands)
+    for (const [flag, spec] of sharedOf(command))
+      if (spec.help !== shared.get(flag)?.help) throw new Error(`${name}: two shared flags are named --${flag}`);
   return {
-    quoratectl: program(rootCommand("quoratectl")),
-    quorateutl: program(offlineProgram("quorateutl")),
+    quoratectl: program(online, sharedOf, offlineCommands),
+    quorateutl: program(offline, sharedOf, []),
+    "shared-flags": flagTable(sortedEntries(Object.fromEntries(shared))),
     "exit-codes": table(
       ["Code", "Meaning"],
       Object.entries(ExitCode).map(([name, value]) => [String(value), exitMeanings[name as keyof typeof ExitCode]]),
@@ -29,17 +44,28 @@ export function cliSections(): Sections {
   };
 }
 
-function program(root: Command): string {
-  const commands = runnableBelow(root, root.name);
-  const index = commands.map(([name, { short }]) => [
-    `[${code(name.slice(root.name.length + 1))}](#${name.replaceAll(" ", "-")})`,
-    plain(short),
-  ]);
+/** `twins` are the commands of the other program. One that both programs have is described only there. */
+function program(root: Command, sharedOf: (command: Command) => Flag[], twins: readonly Entry[]): string {
+  const entries = runnableBelow(root, root.name).map(([name, command]) => {
+    const { usage, short, long, flags = {} } = command;
+    const words = name.slice(root.name.length + 1);
+    const textOf = (one: Command): string => commandText(words, one, sharedOf(one));
+    const twin = twins.find(([other, one]) => other.endsWith(` ${words}`) && textOf(one) === textOf(command));
+    if (long === undefined && Object.keys(flags).length === 0)
+      return { row: [code([words, usage].filter(Boolean).join(" ")), plain(short)], section: "" };
+    return {
+      row: [`[${code(words)}](#${(twin?.[0] ?? name).replaceAll(" ", "-")})`, plain(short)],
+      section: twin ? "" : `### ${name}\n\n${commandText(name, command, sharedOf(command))}`,
+    };
+  });
   return paragraphs([
-    table(["Command", "Description"], index),
+    table(
+      ["Command", "Description"],
+      entries.map(({ row }) => row),
+    ),
     `### Global flags of ${root.name}`,
-    flagTable(globalsOf(root)),
-    ...commands.map(([name, command]) => commandSection(name, command)),
+    flagTable(sortedEntries(globalsOf(root))),
+    ...entries.map(({ section }) => section),
   ]);
 }
 
@@ -52,24 +78,40 @@ function runnableBelow(parent: Command, parentName: string): [string, Command][]
   });
 }
 
-function commandSection(name: string, { usage, short, long, flags = {}, environmentVariables = [] }: Command): string {
-  const synopsis = [name, usage].filter(Boolean).join(" ");
+/** Gives those flags of a command that the table of shared flags describes. */
+function sharedFlagsAmong(commands: readonly Entry[]): (command: Command) => Flag[] {
+  const flagsOf = ({ flags = {} }: Command): Flag[] => sortedEntries(flags);
+  const textOf = (flag: Flag): string => flagRow(flag).join();
+  const uses = Map.groupBy(
+    commands.flatMap(([, command]) => flagsOf(command)),
+    textOf,
+  );
+  return (command) => {
+    const shared = flagsOf(command).filter((flag) => (uses.get(textOf(flag))?.length ?? 0) >= sharedMin);
+    return shared.length >= sharedMin ? shared : [];
+  };
+}
+
+function commandText(name: string, command: Command, shared: readonly Flag[]): string {
+  const { usage, long = "", flags = {}, environmentVariables = [] } = command;
+  const own = sortedEntries(flags).filter(([flag]) => !shared.some(([other]) => other === flag));
   return paragraphs([
-    `### ${name}`,
-    `\`\`\`text\n${synopsis}\n\n${(long ?? short).trim()}\n\`\`\``,
-    Object.keys(flags).length === 0 ? "" : flagTable(flags),
+    `\`\`\`text\n${paragraphs([[name, usage].filter(Boolean).join(" "), long.trim()])}\n\`\`\``,
+    own.length === 0 ? "" : flagTable(own),
+    shared.length === 0 ? "" : `[Shared flags](#shared-flags): ${codeList(shared.map(([flag]) => `--${flag}`))}.`,
     environmentVariables.length === 0 ? "" : `Environment: ${codeList(environmentVariables)}.`,
   ]);
 }
 
-function flagTable(flags: FlagTable): string {
-  return table(
-    ["Flag", "Type", "Default", "Description"],
-    sortedEntries(flags).map(([name, spec]) => [
-      codeList(spec.short === undefined ? [`--${name}`] : [`--${name}`, `-${spec.short}`]),
-      spec.kind,
-      code(spec.kind === "duration" ? formatGoDuration(spec.default ?? 0) : String(defaultOf(spec))),
-      plain(spec.help),
-    ]),
-  );
+function flagTable(flags: readonly Flag[]): string {
+  return table(["Flag", "Type", "Default", "Description"], flags.map(flagRow));
+}
+
+function flagRow([name, spec]: Flag): string[] {
+  return [
+    codeList(spec.short === undefined ? [`--${name}`] : [`--${name}`, `-${spec.short}`]),
+    spec.kind,
+    code(spec.kind === "duration" ? formatGoDuration(spec.default ?? 0) : String(defaultOf(spec))),
+    plain(spec.help),
+  ];
 }

@@ -61,16 +61,16 @@ function serverFlags(ignored: ReadonlySet<SettingName>): string {
         const name = flag as SettingName;
         missing.delete(name);
         const { help, fileKey = name } = settingOf(name);
+        const key = fileKey === name ? "" : ` File key: ${code(fileKey) || "none"}.`;
         return [
           code(`--${name}`),
           name === "version" ? "none" : code(variableOf(name)),
-          code(fileKey) || "none",
           code(value),
-          `${plain(help)}${ignored.has(name) ? " [Ignored](#ignored-settings)." : ""}`,
+          `${plain(help)}${key}${ignored.has(name) ? " [Ignored](#ignored-settings)." : ""}`,
         ];
       });
       const title = group.slice(0, group.indexOf(":\n"));
-      return `### ${title}\n\n${table(["Flag", "Variable", "File key", "Default", "Description"], rows)}`;
+      return `### ${title}\n\n${table(["Flag", "Variable", "Default", "Description"], rows)}`;
     });
   if (missing.size > 0) throw new Error(`not found in the server's help: ${[...missing].join(", ")}`);
   return paragraphs(groups);

@@ -30,20 +30,32 @@ const figures: readonly (readonly [name: string, of: (sample: Sample) => number]
   ["leader, per write: packets to peers", perWrite(({ packets }) => packets)],
 ];
 
-const conditionsOfRun = (run: CapacityRun): string => conditionsOf({ ...run, peer: Object.keys(run.results)[1] });
+export const capacityConditions = (run: CapacityRun): Conditions => ({ ...run, peer: Object.keys(run.results)[1] });
+
+/** One column of the table: the samples of each store. */
+type Column = readonly (readonly Sample[])[];
+
+export const atSize = ({ results }: CapacityRun, size: number): Column =>
+  Object.values(results).map((runs) => runs.flat().filter(({ nodes }) => nodes === size));
+
+export const atLargest = ({ results }: CapacityRun): Column =>
+  Object.values(results).map((runs) => runs.flatMap((samples) => samples.findLast(isCarried) ?? []));
+
+/** Each store's median of the figure with this name. */
+export function figureOf(column: Column, name: string): number[] {
+  const [, of] = figures.find(([other]) => other === name) ?? [];
+  return of ? column.map((samples) => median(samples.map(of))) : [];
+}
 
 export function capacityText(sized: CapacityRun, largest: CapacityRun): string {
-  const [sides, searches] = [Object.values(sized.results), Object.values(largest.results)];
+  const sides = Object.values(sized.results);
   const sizes = [...new Set(sides.flat(2).map(({ nodes }) => nodes))];
-  const columns = [
-    ...sizes.map((size) => sides.map((runs) => runs.flat().filter(({ nodes }) => nodes === size))),
-    searches.map((runs) => runs.flatMap((samples) => samples.findLast(isCarried) ?? [])),
-  ];
-  const lines = figures.map(([name, of]) => [
+  const columns = [...sizes.map((size) => atSize(sized, size)), atLargest(largest)];
+  const lines = figures.map(([name]) => [
     name,
-    ...columns.map((pair) => pair.map((samples) => shown(median(samples.map(of)))).join(" / ")),
+    ...columns.map((column) => figureOf(column, name).map(shown).join(" / ")),
   ]);
-  const conditions = [...new Set([sized, largest].map(conditionsOfRun))].join("; ");
+  const conditions = [...new Set([sized, largest].map((run) => conditionsOf(capacityConditions(run))))].join("; ");
   return `## With thousands of Kubernetes nodes
 
 \`pnpm bench kubernetes-capacity\` (${conditions}) models the leases, status updates, pods and events of a large cluster, with three API servers, their watches, mutual TLS and compactions. The load is open-loop.

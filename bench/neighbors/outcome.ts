@@ -36,11 +36,13 @@ export function harmOf(outcome: Outcome): string[] {
   ].filter((text) => text !== false);
 }
 
+export const p99MsOf = ({ reads, writes }: Victim): number => Math.max(reads.p99Ms, writes.p99Ms);
+
 function cellsOf(outcome: Outcome): string[] {
   const harm = harmOf(outcome).join(", ") || "none";
   if ("error" in outcome) return ["-", harm, "-"];
   const { victim, noise } = outcome;
-  return [shown(Math.max(victim.reads.p99Ms, victim.writes.p99Ms)), harm, noise ? throughputOf(noise) : "-"];
+  return [shown(p99MsOf(victim)), harm, noise ? throughputOf(noise) : "-"];
 }
 
 function throughputOf({ seconds, requests: { count, failed } }: Noise): string {

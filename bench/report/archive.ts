@@ -35,7 +35,7 @@ function costsText({ rows, settings }: ArchiveRun): string {
   });
   return `${markdownTable(["", "seconds", "CPU seconds", "peak anonymous MiB", "MiB with an empty archive"], lines)}
 
-With an empty archive, the tools stop before they build a database, which takes much of their memory. A restore of one base alone takes ${shown(figuresOf("restore", "base").peakMiB)} MiB.`;
+With an empty archive, the tools stop before they build a database, which takes much of their memory. A restore ends with a data directory, and a member's start on it is not included. A restore of one base alone takes ${shown(figuresOf("restore", "base").peakMiB)} MiB.`;
 }
 
 function priceText({ month, settings }: ArchiveRun): string {

@@ -1,4 +1,4 @@
-// The section of docs/performance.md for bench/results/client-library.json.
+// The section of bench/RESULTS.md for bench/results/client-library.json.
 import { markdownTable, median, shown } from "../table.mjs";
 import { type Conditions, conditionsOf } from "./runs.ts";
 

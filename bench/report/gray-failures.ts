@@ -58,10 +58,10 @@ export function grayFailuresText(run: GrayRun): string {
     rows.flatMap(({ scenario, median }) => (scenario === id ? figureOf(median) : [])).join("/");
   const headings = [
     "all endpoints: downtime, s",
-    "failed",
+    "all endpoints: failed requests",
     "watch lag, s",
     "one healthy member: downtime, s",
-    "failed",
+    "one healthy member: failed requests",
   ];
   // In any one scenario, it is chance whether a plain watch is at the faulty member.
   const plainLag = Object.values(Object.groupBy(rows, ({ side }) => side))
@@ -73,7 +73,7 @@ export function grayFailuresText(run: GrayRun): string {
     `In [\`pnpm bench gray-failures\`](../bench/README.md#gray-failures) (${conditionsOf(run)}), Go clients use three members that are ${durationOf(run, "rtt")} apart. After ${durationOf(run, "warm-up")} of load, a [fault](availability.md) lasts for ${durationOf(run, "fault")}.`,
     "Downtime is the share of requests that fail or take over 500 ms, times the duration of the fault and the recovery.",
     "",
-    markdownTable(["fault", ...headings], lines),
+    markdownTable([own.length < rows.length ? "fault, Quorate / etcd" : "fault", ...headings], lines),
     "",
     `With one link cut, the clients of only that follower lose ${both("one-link-cut", ({ victim }) => victim?.down_s)} s. With a delayed leader, the median put takes ${both("leader-delayed", ({ balanced }) => balanced?.put_ms)} ms.`,
     `With one member down and the leader short of CPU time, it takes ${both("survivor-starved", ({ balanced }) => balanced?.put_ms)} ms.`,

@@ -2,20 +2,17 @@
 import { type ConnectionsRun, connectionsText } from "../connections/report.ts";
 import { type LightRun, lightText } from "../control-plane/light/report.ts";
 import { type PlaneRun, planeText } from "../control-plane/report.ts";
-import type { InterfacesRun } from "../interfaces/report.ts";
 import { type CapacityRun, capacityText } from "../kubernetes-capacity/manual.ts";
 import { type LatencyRun, latencyText } from "../latency/report.ts";
 import { type NeighborsResult, neighborsText } from "../neighbors/report.ts";
 import { type RestoreRun, restoreText } from "../restore/report.ts";
 import { markdownTable } from "../table.mjs";
 import { type ArchiveRun, archiveText } from "./archive.ts";
-import { type LibraryRun, libraryText } from "./client-library.ts";
 import { type FailoverRun, failoverText } from "./failover.ts";
 import { goFiguresOf, pairCells } from "./go-figures.ts";
 import { grayFailuresText, type GrayRun } from "./gray-failures.ts";
-import { interfacesText } from "./interfaces.ts";
 import { type PodsPair, podsText } from "./pods.ts";
-import { conditionsOf, type Run } from "./runs.ts";
+import { conditionsOf, machineOf, type Run } from "./runs.ts";
 
 function goText(run: Run): string {
   const figures = goFiguresOf(run);
@@ -35,7 +32,7 @@ function goText(run: Run): string {
 ![Quorate's throughput divided by etcd's, for the rows of the table below](performance.svg)
 
 The command is \`pnpm bench --rows go- --seconds ${run.settings.seconds}\` (${conditionsOf(run)}).
-The loads run in this order on new members (fresh), and then again (warm). Both sides get the same writes, random over 100,000 keys, in three bursts per load, over connections to all members.
+The loads run in this order on members that have just started (fresh), and then again (warm). Both sides get the same writes, random over 100,000 keys, in three bursts per load, over connections to all members.
 Throughput is the median burst, and p99 covers all bursts. Loads with a fixed rate are open-loop, so waiting for a free client counts as latency.
 
 ${table("requests a second", "throughput")}
@@ -47,13 +44,13 @@ ${markdownTable(["largest member, over the fresh loads", "Quorate, MB", "etcd, M
 
 const weakPoints = `## Known weak points
 
-- **A lightly loaded member** [takes more CPU time and memory than etcd](#under-a-light-load). Much of the memory is Node's own, and the member [releases it in steps](reference/memory.md#near-the-limit).
+- **A lightly loaded member** [takes more CPU time and memory than etcd](#under-a-light-load), and [responds later](#under-a-kubernetes-control-plane). Much of the memory is Node's own, and the member [releases it in steps](reference/memory.md#near-the-limit).
 - **With 1,000 Kubernetes nodes**, a member [takes more CPU time than etcd](#with-thousands-of-kubernetes-nodes), and its slowest writes take longer. At every size it takes more memory, and writes more to disk.
-- **A single client** waits for the hand-off to the WAL thread, which does every sync so that a stalled disk cannot block the member. On a new member it also shares the CPUs with V8's compiler threads for the first seconds.
+- **A single client** [often writes more slowly](#with-the-official-go-client). It waits for the hand-off to the WAL thread, which does every sync so that a stalled disk cannot block the member. On a new member it also shares the CPUs with V8's compiler threads for the first seconds.
 - **An empty etcd starts sooner**, with [far less CPU time and memory](../bench/RESULTS.md#memory-start-time-and-other-costs), and \`etcdctl\` starts faster than \`quoratectl\`.
-- **[A restore](#from-a-snapshot-to-the-first-read) takes longer.** Saving a snapshot, a hash, an offline defragmentation, a watch of a long history and joining an etcd cluster [take longer](#other-interfaces-and-commands) if the store has many small values.
+- **[A restore](#from-a-snapshot-to-the-first-read) takes longer.** Saving a snapshot, a hash, an offline defragmentation, a watch of a long history and joining an etcd cluster [take longer](../bench/RESULTS.md#other-interfaces-and-commands) if the store has many small values.
 - **Maintenance of a large store** [can take longer than in etcd](#with-gigabytes-of-kubernetes-pods). An incompressible value is written to disk three times instead of twice.
-- **On saturated CPUs**, a large list or a member that catches up delays writes. Bulk writes can wait for seconds if the write buffer fills during a SQLite checkpoint, which \`quorate_mvcc_checkpoint_duration_seconds\` shows.
+- **On saturated CPUs**, a large list or a member that catches up delays writes, because reader threads have the same priority as requests. Bulk writes can wait for seconds if the write buffer fills during a SQLite checkpoint, which \`quorate_mvcc_checkpoint_duration_seconds\` shows.
 - **With a cold database on a network volume**, writes can wait for seconds beside a list if the member has not yet read their keys into the page cache, or on slow cores just after a reboot.`;
 
 const method = `## Method
@@ -63,7 +60,7 @@ const method = `## Method
 - The machine's speed can halve between days. Compare the two stores within a row, and not figures from different sections.
 - Anonymous memory is \`RssAnon\`. It excludes file-backed pages, such as etcd's memory-mapped database.
 
-\`npm run figures\` measures everything on this page, and [the benchmarks](../bench/README.md) explain how to repeat one part. [Further results](../bench/RESULTS.md) cover reads, watches, start time and two members with a witness.`;
+\`npm run figures\` measures everything on this page, and [the benchmarks](../bench/README.md) explain how to repeat one part. [Further results](../bench/RESULTS.md) cover reads, watches, start time, the JSON gateway, the proxies, the commands, the client library and two members with a witness.`;
 
 export function makeManual(data: {
   plane: PlaneRun;
@@ -73,9 +70,7 @@ export function makeManual(data: {
   light: LightRun;
   goClient: Run;
   latency: LatencyRun;
-  interfaces: InterfacesRun;
   restore: RestoreRun;
-  clientLibrary: LibraryRun;
   pods: PodsPair;
   neighbors: NeighborsResult;
   connections: ConnectionsRun;
@@ -84,21 +79,19 @@ export function makeManual(data: {
   archive: ArchiveRun;
 }): string {
   const sections = [
+    weakPoints,
     planeText(data.plane, data.limitedPlane),
     capacityText(data.capacity, data.largest),
     lightText(data.light),
     goText(data.goClient),
     latencyText(data.latency),
-    interfacesText(data.interfaces),
     restoreText(data.restore),
-    libraryText(data.clientLibrary),
     podsText(data.pods),
     neighborsText(data.neighbors),
     connectionsText(data.connections),
     failoverText(data.failover),
     grayFailuresText(data.grayFailures),
     archiveText(data.archive),
-    weakPoints,
     method,
   ];
   // Each section has its conditions in parentheses, and keeps them only if they differ from the usual ones.
@@ -107,8 +100,8 @@ export function makeManual(data: {
   return `${[
     "# Performance",
     "<!-- Generated by `pnpm bench:report` from bench/results and bench/report; do not edit. -->",
-    "With many clients and small values, Quorate has more throughput than etcd. It also fails over sooner, and restarts sooner with a large store. It is usually slower under a light load, and often for a single client that writes. It also has [other weak points](#known-weak-points).",
-    `Unless a section says otherwise, it compares ${usual}. A pair of figures has Quorate's first.`,
+    "With many clients and small values, Quorate has more throughput than etcd, and it carries a larger Kubernetes cluster on the same machine. It also fails over sooner, and restarts sooner with a large store.",
+    `Unless a section says otherwise, it compares ${usual}. The machine has ${machineOf(Object.values(data).flat())}. A pair of figures has Quorate's first.`,
     ...sections.map((section) => section.replaceAll(` (${usual})`, "").replaceAll(` (${withoutPeer})`, "")),
   ].join("\n\n")}\n`;
 }

@@ -23,7 +23,7 @@ export function restoreText(run: RestoreRun): string {
   ]);
   return `## From a snapshot to the first read
 
-\`pnpm bench restore\` (${conditionsOf(run)}) restores a snapshot of etcd whose keys were written in random order, starts one member, and waits for a linearizable read. Quorate builds its index in the restore, and etcd at the start. Figures are medians of ${run.turns} turns.
+\`pnpm bench restore\` (${conditionsOf(run)}) restores a snapshot of etcd whose keys were written in random order, starts one member, and waits for a linearizable read. Quorate builds its index in the restore, and etcd at the start. Figures are medians of ${run.turns} alternating runs.
 
 ${markdownTable(["Quorate / etcd", ...Object.values(columns)], lines)}`;
 }

@@ -36,7 +36,7 @@ describe("the report of the interfaces", () => {
     });
     assert.match(text, /200,000 JSON values of 300 bytes.*\| load \|.*\| command \|/s);
     assert.ok(text.includes("| command | 30.0 / 10.0 | 0.33 | 7.00: a read |"), text);
-    assert.doesNotMatch(text, /growth|goal|undefined|NaN/);
+    assert.doesNotMatch(text, /ratio of the times|goal|undefined|NaN/);
   });
 });
 

@@ -20,7 +20,7 @@ describe("the report", () => {
   it("has no table that mixes builds or processors", () => {
     for (const names of [
       ["pods", "pods-random"],
-      ["control-plane-three", "go-client", "failover", "pods"],
+      ["control-plane-three", "neighbors", "go-client", "failover", "pods"],
     ]) {
       const origins = names
         .map(readResult)
@@ -41,7 +41,7 @@ describe("the report", () => {
 
 const run = (date, commit, ...measured) => ({
   date,
-  machine: { processors: 2, processor: "CPU", commit, isCommitClean: true },
+  machine: { processors: 2, processor: "CPU", memoryGb: 8, fileSystem: "xfs", commit, isCommitClean: true },
   settings: { valueBytes: 256 },
   rows: measured,
 });
@@ -78,17 +78,34 @@ describe("fillReadme", () => {
 
   const about = { ...run("2026-01-02", "aaaaaaa"), version: "1.2.3", peer: "etcd 9" };
   const puts = (id, own, peer) => ({ id, quorate: own.map((value) => ({ value })), peer: [{ value: peer }] });
-  const costs = (base) => ({ idle: { millicores: base, anonymousMiB: base + 2 }, churn: { millicores: base + 1 } });
+  const costs = (millicores) => ({ idle: { millicores } });
+  const sample = (nodes, base) => ({
+    nodes,
+    seconds: 1,
+    failed: 0,
+    writes: { count: 1, p99Ms: base + 2 },
+    members: [{ threads: { all: { cpuUs: base * 1000 } }, anonymousMiB: base + 1 }],
+  });
+  const capacity = (own, peer) => ({ ...about, results: { Quorate: [own], "etcd 9": [peer] } });
+  const victim = (p99Ms) => ({ victim: { reads: { p99Ms: 1 }, writes: { p99Ms } } });
   const data = {
     plane: { ...about, peerVersion: "etcd 9", scenario: { nodes: 7 }, quorate: costs(110), peer: costs(120) },
-    goClient: {
+    capacity: capacity([sample(1000, 210), sample(3000, 230)], [sample(1000, 220), sample(3000, 240)]),
+    largest: capacity([sample(800, 1), sample(900, 250)], [sample(500, 1)]),
+    restore: {
       ...about,
       rows: [
-        puts("go-3-fresh-single", [150], 350),
-        puts("go-3-fresh-many", [600], 450),
-        puts("go-3-warm-single", [100, 900, 200], 400),
-        puts("go-3-warm-many", [700], 500),
+        {
+          name: "Kubernetes objects",
+          keys: 5,
+          samples: [[{ totalSeconds: 6, restoreSeconds: 1 }], [{ totalSeconds: 5 }]],
+        },
       ],
+    },
+    neighbors: { ...about, comparisons: [{ id: "puts", title: "writes", quorate: victim(160), peer: victim(170) }] },
+    goClient: {
+      ...about,
+      rows: [puts("go-3-fresh-single", [100, 900, 200], 400), puts("go-3-fresh-many", [600], 450)],
     },
     failover: { ...about, rows: [{ members: 3, peerTls: true, quorateMs: [130], peerMs: [140] }] },
     pods: [
@@ -102,23 +119,20 @@ describe("fillReadme", () => {
     assert.deepEqual(
       cells.map(([, own, peer]) => `${own}/${peer}`),
       [
-        "110/120",
-        "111/121",
-        "112/122",
-        "150/350",
-        "200/400",
-        "600/450",
-        "700/500",
-        "130/140",
-        "1.00/2.00",
-        "4.00/3.00",
+        ...["210/220", "211/221", "212/222", "230/240", "232/242", "800/500", "6.00/5.00"],
+        ...["110/120", "160/170", "200/400", "600/450", "130/140", "1.00/2.00", "4.00/3.00"],
       ],
     );
   });
 
-  it("names the versions and the date of each run, and equal ones once", () => {
+  it("names the versions and the date of each run, equal ones once for each table, and the machine once", () => {
     const text = fillReadme(empty, { ...data, failover: { ...data.failover, peer: "etcd 8" } });
-    assert.deepEqual(text.match(/(?<=Quorate 1\.2\.3\+aaaaaaa against ).*(?= on 2026-01-02)/g), ["etcd 9", "etcd 8"]);
+    assert.deepEqual(text.match(/(?<=Quorate 1\.2\.3\+aaaaaaa against ).*(?= on 2026-01-02)/g), [
+      "etcd 9",
+      "etcd 9",
+      "etcd 8",
+    ]);
+    assert.match(text, /clients: 2 virtual CPUs \(CPU\), 8 GB of memory and xfs\.$/m);
   });
 
   it("says when a row has no result, or the README no place for the table", () => {

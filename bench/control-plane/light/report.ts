@@ -34,7 +34,7 @@ function goalOf({ of, ratioMax, max }: Figure, { quorate, peer }: LightSides): s
   return `${ratioMax} × etcd's, ${of(quorate) <= ratioMax * of(peer) ? "met" : "missed"}`;
 }
 
-const headings = ["", "Quorate", "etcd", "Node's floor"];
+const headings = ["", "Quorate", "etcd", "bare Node"];
 
 const cellsOf = ({ name, of }: Figure, { quorate, peer, floor }: LightSides): string[] => [
   name,
@@ -54,7 +54,7 @@ export function lightText(run: LightRun): string {
 
 The command is \`pnpm bench control-plane --scenario light\` (${conditionsOf({ ...run, peer: run.peerVersion })}).
 Each store runs two clusters of three members, with mutual TLS and kubeadm's probes, all at the same time. The Go client sends conditional updates to the leader of one and watches them (measured ${during(windows.loaded)}); the other gets no requests (${during(windows.idle)}). Memory is the median.
-Node's floor is three processes that only pass each write and heartbeat over TLS and sync the writes, without a protocol, a store or probes.
+"Bare Node" is three processes that only pass each write and heartbeat over TLS and sync the writes, without a protocol, a store or probes.
 
 ${markdownTable(headings, lines)}`;
 }

@@ -1,7 +1,8 @@
 // `write` fills the generated sections of docs/reference and contributing/ from the built code.
-// `check` fails when one of them is stale, when the list of spans is, or when a link is broken.
+// `check` fails when one of them is stale, when the list of spans is, when a link is broken, or when the manual is too long.
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
+import { lengthProblems } from "./length.ts";
 import { brokenLinks } from "./links.ts";
 import { fillSections, type Sections } from "./markdown.ts";
 import { openRepository } from "./repository.ts";
@@ -46,7 +47,7 @@ for (const [path, sections] of Object.entries(pages)) {
     console.log(`wrote ${path}`);
   }
 }
-if (mode === "check") problems.push(...brokenLinks(repository));
+if (mode === "check") problems.push(...brokenLinks(repository), ...lengthProblems(repository));
 
 for (const problem of problems) console.error(problem);
 if (problems.length > 0) process.exitCode = 1;

@@ -3,6 +3,7 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { test } from "node:test";
+import { lengthProblems, wordsMax } from "../length.ts";
 import { brokenLinks } from "../links.ts";
 import { fillSections, plain, table } from "../markdown.ts";
 import { openRepository } from "../repository.ts";
@@ -61,6 +62,13 @@ test("pages that source files name must exist", () => {
     `src/x.ts: ${manual("a.md#b")}: no such anchor`,
     `src/x.ts: ${manual("b.md")}: no such file`,
   ]);
+});
+
+test("the manual's pages together may have as many words as the limit, and other files do not count", () => {
+  const files = { [manual("a.md")]: "word\n".repeat(wordsMax - 2), [manual("a.svg")]: "x", "README.md": "x" };
+  const withPage = (text) => lengthProblems(repositoryOf({ ...files, [manual("reference/b.md")]: text }));
+  assert.deepEqual(withPage(" one \t two\n"), []);
+  assert.match(withPage("one two three").join(), /^docs: 83001 words/);
 });
 
 test("a copy without git is listed without its dependencies", (t) => {

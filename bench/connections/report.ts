@@ -33,7 +33,7 @@ export function connectionsText(run: ConnectionsRun): string {
   const compared = peer.length === 0 ? "" : `, and etcd ${outcome(peer)}`;
   return `## Many connections
 
-In \`pnpm bench connections\` (${run.peer === undefined ? provenance(run) : conditionsOf(run)}), each connection uses Go's TLS with an ECDSA client certificate, and has one watch. Then each puts 256 bytes to the key that it watches, and then 2 KB, which makes a connection take more memory. A member that is then [near its limit](reference/memory.md#near-the-limit) refuses the remaining puts with \`too many requests\`, and nothing is retried.
+In \`pnpm bench connections\` (${run.peer === undefined ? provenance(run) : conditionsOf(run)}), each connection uses Go's TLS with an ECDSA client certificate, and has one watch. Then each puts 256 bytes to the key that it watches, and then 2 KB, which makes a connection take more memory. At 80% of its limit, a member [refuses puts](reference/memory.md#near-the-limit) with \`too many requests\`, and then closes some connections. Those puts are not retried, and count as not served.
 
 ${markdownTable(["limit, MiB", "connections served", "idle, MiB", "KiB for each", "256 B puts served", "2 KB puts served", "afterwards, MiB"], rows)}
 

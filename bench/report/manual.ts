@@ -44,7 +44,7 @@ ${markdownTable(["largest member, over the fresh loads", "Quorate, MB", "etcd, M
 
 const weakPoints = `## Known weak points
 
-- **A lightly loaded member** [takes more CPU time and memory than etcd](#under-a-light-load), and [responds later](#under-a-kubernetes-control-plane). Much of the memory is Node's own, and the member [releases it in steps](reference/memory.md#near-the-limit).
+- **A lightly loaded member** [takes more CPU time and memory than etcd](#under-a-light-load), and [responds later](#under-a-kubernetes-control-plane). Much of the memory is Node's own, and the member [releases it in steps](reference/memory.md#near-the-limit). Without a memory limit, it also takes more memory [under heavy writes](#with-the-official-go-client).
 - **With 1,000 Kubernetes nodes**, a member [takes more CPU time than etcd](#with-thousands-of-kubernetes-nodes), and its slowest writes take longer. At every size it takes more memory, and writes more to disk.
 - **A single client** [often writes more slowly](#with-the-official-go-client). It waits for the hand-off to the WAL thread, which does every sync so that a stalled disk cannot block the member. On a new member it also shares the CPUs with V8's compiler threads for the first seconds.
 - **An empty etcd starts sooner**, with [far less CPU time and memory](../bench/RESULTS.md#memory-start-time-and-other-costs), and \`etcdctl\` starts faster than \`quoratectl\`.

@@ -9,7 +9,7 @@ case ${npm_config_user_agent:-} in pnpm/*) exit 0 ;; esac
 export TURBO_TELEMETRY_DISABLED=1 DO_NOT_TRACK=1
 # What npm or npx was asked for is not meant for pnpm: `npx` would take the package of the outer one for its own, and wait for it.
 unset npm_config_global npm_config_prefix npm_config_production npm_config_omit npm_config_package npm_config_call
-pnpm="npx --yes pnpm@12.31.0"
+pnpm="npx --yes pnpm@12.32.0"
 # npm has already put the tools at the root into a fresh clone. pnpm puts its own in their place, and does not ask.
 $pnpm install --frozen-lockfile --prefer-offline --reporter=append-only --config.confirm-modules-purge=false
 $pnpm exec turbo run build stamp --filter=@quorate/server --filter=@quorate/ctl --filter=@quorate/console --output-logs=errors-only

@@ -3,6 +3,6 @@
 set -eu
 cd "$(dirname "$0")/.."
 export TURBO_TELEMETRY_DISABLED=1 DO_NOT_TRACK=1
-pnpm="npx --yes pnpm@12.31.0"
+pnpm="npx --yes pnpm@12.32.0"
 $pnpm install --frozen-lockfile --prefer-offline --reporter=append-only
 $pnpm run build

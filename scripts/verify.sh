@@ -30,7 +30,7 @@ if [ -z "$directory" ]; then
 fi
 shift
 # npm has put node_modules/.bin on the path, where this installs pnpm.
-npx --yes pnpm@12.31.0 install --frozen-lockfile --prefer-offline --reporter=append-only
+npx --yes pnpm@12.32.0 install --frozen-lockfile --prefer-offline --reporter=append-only
 
 failed=
 # Usage: check LABEL [arguments of pnpm]. A failure does not stop the other checks.

@@ -36,16 +36,20 @@ async function expectAgreementWithUsage(store: MemberStore): Promise<void> {
   }
 }
 
-it("finds all prefixes of a key, longest first", () => {
-  const index = new PrefixIndex(["/a/b", "/a", "/a/c", "/b", "\xff"].map((prefix) => [prefix, prefix]));
-  const find = (key: string) => [index.find(key)?.value, index.find(key)?.parent?.value];
-  expect(["/a/b/c", "/a/d", "/c", "/", "\xff\xff"].map(find)).toEqual([
-    ["/a/b", "/a"],
-    ["/a", undefined],
-    [undefined, undefined],
-    [undefined, undefined],
-    ["\xff", undefined],
-  ]);
+it("finds all prefixes of a key, longest first, in random sets", () => {
+  const data = new DataGenerator(Number(process.env.SEED ?? 1));
+  const below = (limit: number): number => Buffer.from(data.bytes(4)).readUInt32BE() % limit;
+  const word = (): string => Array.from({ length: below(6) }, () => "\x00a\xff"[below(3)]).join("");
+  for (let round = 0; round < 300; round++) {
+    const set = [...new Set(Array.from({ length: below(30) }, word))];
+    const index = new PrefixIndex(set.map((prefix) => [prefix, prefix]));
+    for (const key of Array.from({ length: 20 }, word)) {
+      const found = [];
+      const surrounded = Buffer.from(`a${key}a`, "latin1");
+      for (let node = index.find(surrounded, 1, 1 + key.length); node; node = node.parent) found.push(node.value);
+      expect(found).toEqual(set.filter((prefix) => key.startsWith(prefix)).sort((a, b) => b.length - a.length));
+    }
+  }
 });
 
 describe("the ledger of prefixes", () => {

@@ -1,4 +1,4 @@
-import { chargeOfPut, latin1FromBytes, type PrefixIndex } from "@quorate/mvcc/internal";
+import { chargeOfPut, type PrefixIndex } from "@quorate/mvcc/internal";
 import { PutRequest, type RequestOp, TxnRequest } from "@quorate/proto";
 import { EntryField, type EntryView, loggedDepthMax } from "@quorate/state-machine";
 import type { Quota } from "./quota-table.js";
@@ -27,7 +27,7 @@ export function demandsOf(entry: Uint8Array, view: EntryView, index: PrefixIndex
 }
 
 function demandsOfPut(put: PutRequest, index: PrefixIndex<Quota>, sizeOf: PutSize): Demand[] {
-  const innermost = index.find(latin1FromBytes(put.key));
+  const innermost = index.find(put.key);
   if (innermost === undefined) return [];
   const { bytes, keys } = sizeOf(put);
   const demands = [{ quota: innermost.value, bytes, keys }];

@@ -1,3 +1,4 @@
+import { IdMap } from "@quorate/common";
 import type { CoreView } from "@quorate/core";
 import type { GuardedWrite, RequestOwner } from "@quorate/core/contract";
 import type { Fault } from "@quorate/state-machine";
@@ -37,8 +38,9 @@ export class WriteGate implements RequestOwner {
   readonly #core: Core;
   readonly #judge: WriteJudge;
   readonly #held = new Map<number, Held>();
-  /** Oldest first. */
-  readonly #proposed = new Map<number, Proposed>();
+  readonly #proposed = new IdMap<Proposed>();
+  /** No proposed write is older than this, so most calls of `releaseLost` need not look at them. */
+  #oldest: Pick<Proposed, "term" | "atMs"> = { term: 0, atMs: 0 };
   /** Only quotas with waiting writes have a queue. */
   readonly #queues = new Map<Quota, Set<Held>>();
   readonly #heldBytesByTenant = new WeakMap<Quota, number>();
@@ -90,16 +92,19 @@ export class WriteGate implements RequestOwner {
    * The latter may be committed without this member knowing, so it first catches up.
    */
   releaseLost(): void {
-    const { progress, forwarded, applyMonitor, options, ports } = this.#core;
+    const { progress, forwarded, applyMonitor, scheduler, options, ports } = this.#core;
     if (this.#proposed.size === 0) return;
     const expiredMs = ports.clock.monotonicMs() - options.limits.requestTimeoutMs;
+    if (this.#oldest.term >= progress.applied.term && this.#oldest.atMs >= expiredMs) return;
+    const oldest = { term: progress.applied.term as number, atMs: scheduler.recentMs };
     const expired: number[] = [];
-    for (const [serial, { term, atMs }] of this.#proposed) {
-      const isOldTerm = term < progress.applied.term;
-      if (isOldTerm && !forwarded.has(serial)) this.release(serial);
+    for (const [serial, { term, atMs }] of this.#proposed.entries()) {
+      if (term < progress.applied.term && !forwarded.has(serial)) this.release(serial);
       else if (atMs < expiredMs) expired.push(serial);
-      else if (!isOldTerm) break;
+      oldest.term = Math.min(oldest.term, term);
+      oldest.atMs = Math.min(oldest.atMs, atMs);
     }
+    this.#oldest = oldest;
     if (expired.length === 0 || this.#isCheckingLost) return;
     this.#isCheckingLost = true;
     void applyMonitor.catchUp().then((isCurrent) => {

@@ -4,6 +4,7 @@ import type { BucketChange, Mvcc } from "../mvcc.js";
 import type { FileOwner } from "../owner/file-owner.js";
 import { bytesFromLatin1, keyRangeFromWire } from "../record/key-range.js";
 import { PrefixIndex } from "../record/prefix-index.js";
+import { keyEndOf, keyStartOf } from "../record/record.js";
 import { type PrefixQuery, addRecord, addSums, type SpaceSums } from "../record/space-sums.js";
 import { type Buckets, ledgerBucket } from "../write-buffer/buckets.js";
 import type { BufferedVersion } from "../write-buffer/memtable.js";
@@ -107,10 +108,12 @@ export class PrefixLedger {
   add(changes: readonly BufferedVersion[], { isStaged }: Readonly<{ isStaged: boolean }>): void {
     if (this.#accounts.size === 0) return;
     for (const change of changes) {
-      const key = change.keyLatin1;
-      for (let node = this.#index.find(key); node !== undefined; node = node.parent) {
+      const { memory, start } = change;
+      const keyStart = keyStartOf(memory, start);
+      const keyEnd = keyEndOf(memory, start);
+      for (let node = this.#index.find(memory, keyStart, keyEnd); node !== undefined; node = node.parent) {
         const sums = isStaged ? this.#staged.getOrInsertComputed(node.value, nothingStaged) : node.value;
-        addRecord(sums, change.kind === "put", key.length, change.valueBytes);
+        addRecord(sums, change.kind === "put", keyEnd - keyStart, change.valueBytes);
         if (sums.keys !== undefined) sums.keys += change.countDelta;
       }
     }

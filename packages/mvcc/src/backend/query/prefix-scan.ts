@@ -1,5 +1,4 @@
 import type { Statement } from "better-sqlite3";
-import { latin1FromSlice } from "../../record/key-range.js";
 import { PrefixIndex } from "../../record/prefix-index.js";
 import { parseRecord } from "../../record/record.js";
 import { addRecord, type PrefixQuery, type SpaceSums } from "../../record/space-sums.js";
@@ -102,10 +101,11 @@ export class PrefixScan {
 
   #count(row: Pick<ScannedRow, "kind" | "bytes" | "start" | "end">): void {
     const record = parseRecord(row.bytes, row.start, row.end);
-    const key = latin1FromSlice(row.bytes, record.keyStart, record.keyEnd);
+    const { keyStart, keyEnd } = record;
     // The empty key marks a revision without changes.
-    for (let node = key === "" ? undefined : this.#index.find(key); node !== undefined; node = node.parent) {
-      addRecord(node.value, row.kind !== rowKind.deletion, key.length, valueBytesAt(row, record));
+    if (keyStart === keyEnd) return;
+    for (let node = this.#index.find(row.bytes, keyStart, keyEnd); node !== undefined; node = node.parent) {
+      addRecord(node.value, row.kind !== rowKind.deletion, keyEnd - keyStart, valueBytesAt(row, record));
     }
   }
 }

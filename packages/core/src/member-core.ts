@@ -1,6 +1,6 @@
 import type { LogIndex, MemberId, Term } from "@quorate/common";
 import { assertNever } from "@quorate/common/internal";
-import { EntryField, fieldOf } from "@quorate/state-machine";
+import { EntryField, type Fault, fieldOf } from "@quorate/state-machine";
 import { type CoreLoad, coreLoad } from "./condition/core-load.js";
 import type { LinkState } from "./contract/link-state.js";
 import type { ClientRequest, CoreLink, ToCore } from "./contract/core-link.js";
@@ -225,8 +225,9 @@ export class MemberCore implements CoreLink {
   #admitWrite(unchecked: WriteRequest): boolean {
     const message = this.#admit(unchecked);
     if (message === undefined) return false;
-    if (fieldOf(message.entry) === EntryField.leaseGrant && !this.#admitsLease(message)) {
-      this.#core.requests.fail(message.serial, { code: "server/too-many-leases" });
+    const refusal = fieldOf(message.entry) === EntryField.leaseGrant ? this.#admitLease(message) : undefined;
+    if (refusal !== undefined) {
+      this.#core.requests.fail(message.serial, refusal);
       return false;
     }
     if (!this.#core.deletionGuard.admits(message.serial, message.entry)) return false;
@@ -235,13 +236,13 @@ export class MemberCore implements CoreLink {
     return true;
   }
 
-  #admitsLease({ caller, entry }: WriteRequest): boolean {
+  #admitLease({ caller, entry }: WriteRequest): Fault | undefined {
     const { flows, leaseMemory } = this.#core;
     const flow = flows.of(caller);
-    if (!this.#writeGuard.isActive) return leaseMemory.admits(flow, entry);
+    if (!this.#writeGuard.isActive) return leaseMemory.admit(flow, entry);
     // All addresses of a user count as one client, because a tenant could otherwise use up the whole reserve.
     const tenant = { client: flow.name || flow.client, connection: flow.connection };
-    return leaseMemory.admits(tenant, entry, this.#writeGuard.leasesMax());
+    return leaseMemory.admit(tenant, entry, this.#writeGuard.leasesMax());
   }
 
   #passesGuard(message: WriteRequest, coversRange: WriteRequest["coversRange"]): boolean {

@@ -1,7 +1,7 @@
 import type { LeaseId } from "@quorate/common";
 import { RejectionLog } from "@quorate/common/internal";
 import { LeaseGrantRequest } from "@quorate/proto";
-import { type MemberState, viewEntry } from "@quorate/state-machine";
+import { type Fault, type MemberState, viewEntry } from "@quorate/state-machine";
 import type { CorePorts, Limits } from "../contract/core-options.js";
 import { type Holder, Reserve } from "../contract/fair-share.js";
 
@@ -40,27 +40,28 @@ export class LeaseMemory {
   /**
    * @param holder the client that asks for the lease. @param entry its grant, which is about to be proposed.
    * @param spaceFor the number of leases that fit into the database.
+   * @returns undefined if the grant is admitted.
    */
-  admits(holder: Holder, entry: Uint8Array, spaceFor = Infinity): boolean {
+  admit(holder: Holder, entry: Uint8Array, spaceFor = Infinity): Fault | undefined {
     this.#releaseEnded();
     const { heapShareBytes = Infinity, requestTimeoutMs } = this.#limits;
     const leasesMax = Math.min(this.#limits.leasesMax ?? Infinity, spaceFor);
     const { size } = this.#lessor;
     const pressure = this.#ports.memoryGauge?.pressure();
     const hasMemory = pressure === "none" || size * leaseBytes < heapShareBytes / (pressure === undefined ? 1 : 2);
-    if (size < leasesMax && hasMemory) return true;
+    if (size < leasesMax && hasMemory) return undefined;
     if (!this.#reserve.acquire(holder, leaseBytes, Math.min(heapShareBytes, leasesMax * leaseBytes))) {
       const reason =
         size >= spaceFor
           ? "no space for more leases beside the quotas: let keys share leases, or raise quota-backend-bytes"
           : "no memory for more leases: let keys share leases, or raise --memory-limit on all members";
       this.#rejections.add(reason, { client: holder.client.trim() });
-      return false;
+      return size >= spaceFor ? { code: "server/quota-exceeded", reason } : { code: "server/too-many-leases" };
     }
     const { start, end } = viewEntry(entry);
     const id = LeaseGrantRequest.decode(entry.subarray(start, end)).ID as LeaseId;
     this.#proposed.add({ id, holder, deadlineMs: this.#ports.clock.monotonicMs() + requestTimeoutMs });
-    return true;
+    return undefined;
   }
 
   /** To be called after entries have been applied. A grant that has failed counts as ended from its deadline. */

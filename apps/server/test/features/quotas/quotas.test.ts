@@ -156,6 +156,9 @@ describe("a quota", () => {
     let leases = 0;
     while (leases < 1000 && "ok" in (await ask("Lease/LeaseGrant", { TTL: 1000n }))) leases++;
     expect(leases).toBeLessThan(400);
+    expect(await ask("Lease/LeaseGrant", { TTL: 1000n })).toMatchObject({
+      error: { code: 8, message: expect.stringContaining("quota exceeded: no space for more leases") },
+    });
     expect(harness.member(leader).state.alarms.isActive(AlarmType.NOSPACE)).toBe(false);
     await must("KV/Put", { key: "/app/small" });
   });

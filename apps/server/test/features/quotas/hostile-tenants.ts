@@ -113,14 +113,19 @@ export class HostileTenants {
     }
     const write = { key: `/good/${this.#below(20)}`, value: this.#data.token(500) };
     const good = cluster.running.map((member) => harness.begin(member, "KV/Put", write, this.#logins.get("good")));
+    const ledgers = () => cluster.running.map((member) => harness.member(member).state.mvcc.prefixes);
+    const ledgersBefore = ledgers();
     await cluster.advance(this.#below(20));
     // A cancelled write may still be applied.
     if (this.#below(3) === 0) for (const call of calls) if (this.#below(2) === 0) call.cancel();
     const failed = this.#below(3) === 0 ? await this.#failMember() : undefined;
     await cluster.until(() => good.every((call, at) => call.isOver || harness.founders[at] === failed));
-    for (const { status } of good) {
-      if (failed === undefined) expect(status, "the write of the well-behaved tenant").toMatchObject({ code: 0 });
-      else expect(status?.message ?? "").not.toMatch(/quota|space|too many/);
+    for (const [at, { status }] of good.entries()) {
+      // The log is so short here that a healthy follower can need a snapshot, which replaces its ledger. As in etcd,
+      // it then never learns the result of a write that the snapshot contains.
+      const mayTimeOut = failed !== undefined || ledgers()[at] !== ledgersBefore[at];
+      if (mayTimeOut) expect(status?.message ?? "").not.toMatch(/quota|space|too many/);
+      else expect(status, "the write of the well-behaved tenant").toMatchObject({ code: 0 });
     }
     if (failed === undefined) await cluster.until(() => calls.every(({ isOver }) => isOver));
     else await this.#logIn();

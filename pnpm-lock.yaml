@@ -803,6 +803,9 @@ importers:
 
   tests/chaos:
     dependencies:
+      '@grpc/grpc-js':
+        specifier: 1.14.7
+        version: 1.14.7
       '@quorate/client':
         specifier: workspace:*
         version: link:../../packages/client
@@ -819,9 +822,6 @@ importers:
         specifier: workspace:*
         version: link:../harness
     devDependencies:
-      '@grpc/grpc-js':
-        specifier: 1.14.7
-        version: 1.14.7
       '@opentelemetry/api':
         specifier: 1.10.0
         version: 1.10.0
@@ -950,6 +950,9 @@ importers:
       '@quorate/client':
         specifier: workspace:*
         version: link:../../packages/client
+      '@quorate/tests-chaos':
+        specifier: workspace:*
+        version: link:../chaos
       '@quorate/tests-compat':
         specifier: workspace:*
         version: link:../compat

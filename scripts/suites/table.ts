@@ -205,6 +205,7 @@ const rows: readonly (readonly [Suite["tier"], name: string, seconds: number, co
   ["part", "backup-history", 140, vitest("tests-compat", "test/history/ test/undo/ process/backup.test.ts"), ["apps/ctl/src/commands/backup.ts", "apps/ctl/src/{commands,offline}/history/**", "apps/ctl/src/offline/backup/open-archive.ts"], { needs: ["linux"] }],
   ["part", "offline-defrag", 60, vitest("tests-compat", "process/defragmentation.test.ts"), ["apps/ctl/src/offline/defrag.ts"], { skips: packageSkips }],
   ["part", "documented", 40, `${vitest("server", "embed/host-process")} && ${vitest("tests-compat", "glibc")}`, ["docs/{embedding,install}.md"], { needs: ["linux"] }],
+  ["part", "kubernetes-tracing", 90, script("programs", "kubernetes-tracing"), ["docs/tracing.md"], { needs: ["kubernetes", "openssl"] }],
   ["default", "crash", 150, `ROUNDS=\${ROUNDS:-50} ${script("crash", "crash")}`, ["@tests-crash"]],
   ["default", "chaos", 180, `CHAOS_ROUNDS=\${CHAOS_ROUNDS:-20} ${script("chaos", "chaos")}`, chaos],
   ["default", "clients", 170, script("compat", "clients"), compat, clients],

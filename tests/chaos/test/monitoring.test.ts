@@ -7,7 +7,7 @@ import { parse } from "yaml";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { ChaosCluster } from "../src/index.js";
 import { namesIn, seriesIn } from "./support/queries.js";
-import { SpanCollector } from "./support/span-collector.js";
+import { SpanCollector } from "../src/span-collector.js";
 
 /** What Prometheus adds to each series, and what it makes itself. */
 const addedLabels = ["job", "instance"];

@@ -8,9 +8,9 @@ import { type AuthenticateResponse, codecOf, type LockResponse, type ResponseHea
 import { coverageGoal, coverageOf, type TimedSpan } from "@quorate/tests-harness";
 import { expect, it } from "vitest";
 import { ChaosCluster } from "../src/index.js";
-import type { ExportedSpan } from "./support/otlp-reader.js";
+import type { ExportedSpan } from "../src/otlp-reader.js";
 import { methods } from "./support/raw-call.js";
-import { SpanCollector } from "./support/span-collector.js";
+import { SpanCollector } from "../src/span-collector.js";
 
 const keys = Number(process.env.NOISY_KEYS ?? 100_000);
 const noiseMs = Number(process.env.NOISY_MS ?? 3000);

@@ -6,7 +6,7 @@ import { eventually } from "@quorate/tests-harness";
 import { expect, it } from "vitest";
 import { ChaosCluster, type ChaosMember } from "../src/index.js";
 import { methods, rawCall } from "./support/raw-call.js";
-import { SpanCollector } from "./support/span-collector.js";
+import { SpanCollector } from "../src/span-collector.js";
 
 const entry = ["raft.forward", "raft.commit", "raft.replicate", "wal.append", "core.apply"];
 const write = [...entry, "mvcc.txn"];

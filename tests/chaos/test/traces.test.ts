@@ -4,8 +4,8 @@ import { type Client, createClient } from "@quorate/client";
 import { until } from "@quorate/tests-harness";
 import { expect, it } from "vitest";
 import { ChaosCluster, type ChaosMember } from "../src/index.js";
-import type { ExportedSpan } from "./support/otlp-reader.js";
-import { SpanCollector } from "./support/span-collector.js";
+import type { ExportedSpan } from "../src/otlp-reader.js";
+import { SpanCollector } from "../src/span-collector.js";
 
 type Root = Pick<ExportedSpan, "traceId" | "spanId">;
 

@@ -13,6 +13,7 @@ import { Members } from "./members.js";
 import { checkMoving } from "./moving.js";
 import { checkCustomResource, checkObjects, checkSizes } from "./objects.js";
 import { checkSoak } from "./soak.js";
+import { checkTracing } from "./tracing.js";
 import { checkUndo } from "./undo.js";
 import { checkWorkloads } from "./workloads.js";
 
@@ -54,7 +55,7 @@ async function moveHere(identity: Identity): Promise<void> {
   else skip(missing);
 }
 
-const programs = ["kube-apiserver", "kube-controller-manager", "kube-scheduler"];
+const programs = ["kube-apiserver", "kube-controller-manager", "kube-scheduler", "kubectl"];
 const missing = programs.find((program) => !isInstalled(program));
 if (missing !== undefined) skip(missing);
 else {
@@ -62,6 +63,7 @@ else {
   try {
     await run(directory);
     await checkUndo(directory);
+    await checkTracing(directory);
     await checkSoak({ minutes: 0, seed: Number(process.env.SEED ?? 1) });
   } finally {
     rmSync(directory, { recursive: true, force: true });

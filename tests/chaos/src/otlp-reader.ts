@@ -2,6 +2,8 @@
 export type ExportedSpan = Readonly<{
   /** `service.instance.id` of who made it. */
   at: string;
+  /** Its `service.name`. */
+  service: string;
   /** The name of its instrumentation scope. */
   scope: string;
   traceId: string;
@@ -25,22 +27,21 @@ type Field = Readonly<{ number: number; bytes: Buffer; varint: bigint }>;
 export function readSpans(request: Buffer): ExportedSpan[] {
   return messagesOf(request, 1).flatMap((resourceSpans) => {
     const [resource = Buffer.alloc(0)] = messagesOf(resourceSpans, 1);
-    const at = attributesOf(resource, 1).get("service.instance.id") ?? "";
+    const attributes = attributesOf(resource, 1);
+    const [at, service] = [attributes.get("service.instance.id") ?? "", attributes.get("service.name") ?? ""];
     return messagesOf(resourceSpans, 2).flatMap((scopeSpans) => {
       const scope = messagesOf(scopeSpans, 1)
         .flatMap((one) => messagesOf(one, 1))
         .join();
-      return messagesOf(scopeSpans, 2).map((span) => readSpan(at, scope, span));
+      return messagesOf(scopeSpans, 2).map((span) => ({ at, service, scope, ...readSpan(span) }));
     });
   });
 }
 
-function readSpan(at: string, scope: string, span: Buffer): ExportedSpan {
+function readSpan(span: Buffer): Omit<ExportedSpan, "at" | "service" | "scope"> {
   const hex = (number: number): string => messagesOf(span, number).at(-1)?.toString("hex") ?? "";
   const time = (number: number): bigint => messagesOf(span, number).at(-1)?.readBigUInt64LE() ?? 0n;
   return {
-    at,
-    scope,
     traceId: hex(1),
     spanId: hex(2),
     parentId: hex(4),

@@ -30,7 +30,9 @@ async function writeHistory(member: MemberProcess): Promise<void> {
     const key = `/app/k${data.int(1, 30)}`;
     if (data.chance(0.15)) await client.text.delete(key);
     else await put(key, data.value({ kind: "kubernetes", bytes: data.int(300, 3000) }));
+    if (step === 20) runAgainst(member, "quota", "set", "/app/", "--bytes=10MiB", "--keys=1000");
     if (step === 30) runAgainst(member, "backup", "now");
+    if (step === 40) runAgainst(member, "config", "set", "quota-backend-bytes", "3GiB");
   }
   runAgainst(member, "compaction", "50");
 }

@@ -24,18 +24,18 @@ jobs:
     runs-on: ubuntu-24.04
     timeout-minutes: 40
     steps:
-      - uses: actions/checkout@v5
+      - uses: actions/checkout@v7
         with:
           fetch-depth: 2 # A pull request is checked out as a merge, whose first parent is its base.
           persist-credentials: false
-      - uses: actions/setup-node@v5
+      - uses: actions/setup-node@v7
         with:
           node-version: 26
           package-manager-cache: false
-      - uses: actions/setup-python@v6
+      - uses: actions/setup-python@v7
         with:
           python-version-file: .python-version
-      - uses: mamba-org/setup-micromamba@v2
+      - uses: mamba-org/setup-micromamba@v3
         with:
           environment-name: compiler
           create-args: -c conda-forge gcc=16
@@ -58,23 +58,23 @@ jobs:
       matrix:
         shard: [1, 2, 3, 4, 5, 6, 7, 8]
     steps:
-      - uses: actions/checkout@v5
+      - uses: actions/checkout@v7
         with:
           fetch-depth: 0 # The upgrade tests build earlier releases.
           persist-credentials: false
-      - uses: actions/setup-node@v5
+      - uses: actions/setup-node@v7
         with:
           node-version: 26
           package-manager-cache: false
-      - uses: actions/setup-go@v6
+      - uses: actions/setup-go@v7
         with:
           go-version: "1.27"
           check-latest: true
           cache: false
-      - uses: actions/setup-python@v6
+      - uses: actions/setup-python@v7
         with:
           python-version-file: .python-version
-      - uses: actions/setup-java@v5
+      - uses: actions/setup-java@v6
         with:
           distribution: temurin
           java-version: 25
@@ -90,7 +90,7 @@ jobs:
           echo "$MAVEN_SHA512  maven.tar.gz" | sha512sum --check
           tar -xzf maven.tar.gz
           echo "$PWD/apache-maven-$MAVEN/bin" >>"$GITHUB_PATH"
-      - uses: mamba-org/setup-micromamba@v2
+      - uses: mamba-org/setup-micromamba@v3
         with:
           environment-name: compiler
           create-args: -c conda-forge gcc=16
@@ -109,7 +109,7 @@ jobs:
           sudo env "PATH=$PATH" "JAVA_HOME=$JAVA_HOME" "RUSTUP_HOME=$HOME/.rustup" "RAFT_TESTDATA=$RUNNER_TEMP/raft" \
             npm run qualify -- "$TARGET" --shard "$SHARD" --without cgroup-v1
       - if: ${{ !cancelled() }}
-        uses: actions/upload-artifact@v4
+        uses: actions/upload-artifact@v7
         with:
           name: stages-${{ matrix.shard }}
           path: |
@@ -125,10 +125,10 @@ jobs:
     runs-on: ${{ matrix.runner }}
     timeout-minutes: 30
     steps:
-      - uses: actions/checkout@v5
+      - uses: actions/checkout@v7
         with:
           persist-credentials: false
-      - uses: actions/setup-node@v5
+      - uses: actions/setup-node@v7
         with:
           node-version: 26
           package-manager-cache: false
@@ -149,7 +149,7 @@ jobs:
           images=$files/${name%executable}images.tar
           docker save --output "$images" quorate "quorate-etcd-${GITHUB_REF_NAME#v}"
           gzip "$images"
-      - uses: actions/upload-artifact@v4
+      - uses: actions/upload-artifact@v7
         with:
           name: ${{ matrix.runner }}
           path: ${{ runner.temp }}/files
@@ -162,7 +162,7 @@ jobs:
     permissions:
       contents: write
     steps:
-      - uses: actions/download-artifact@v5
+      - uses: actions/download-artifact@v8
         with:
           merge-multiple: true
       - name: Publish the files with their checksums
@@ -173,3 +173,30 @@ jobs:
           sha256sum -- *.tar.gz >SHA256SUMS
           gh release create "$GITHUB_REF_NAME" ./*.tar.gz SHA256SUMS --verify-tag \
             --notes "See the [changelog]($GITHUB_SERVER_URL/$GITHUB_REPOSITORY/blob/$GITHUB_REF_NAME/CHANGELOG.md)."
+
+  # npm exchanges this job's identity for credentials, once the owner has set that up (scripts/release/README.md).
+  publish-packages:
+    needs: publish
+    runs-on: ubuntu-24.04
+    timeout-minutes: 20
+    permissions:
+      contents: read
+      id-token: write
+    steps:
+      - uses: actions/checkout@v7
+        with:
+          persist-credentials: false
+      - uses: actions/setup-node@v7
+        with:
+          node-version: 26
+          package-manager-cache: false
+      - name: Publish the packages to npm
+        if: vars.NPM_TRUSTED_PUBLISHER == 'true'
+        run: npm run publish:packages -- --provenance
+      - name: Report that the packages are not published
+        if: vars.NPM_TRUSTED_PUBLISHER != 'true'
+        run: |
+          message="The packages were not published to npm: this workflow has no credentials, because the repository variable"
+          message="$message NPM_TRUSTED_PUBLISHER is not 'true'. See 'Publishing the packages' in scripts/release/README.md."
+          echo "::warning::$message"
+          echo "$message" >>"$GITHUB_STEP_SUMMARY"

@@ -28,13 +28,15 @@ export const libraries = readdirSync(join(root, "packages"), { withFileTypes: tr
   .map((entry) => entry.name);
 
 type Versions = Record<string, string>;
-type Manifest = {
+export type Manifest = {
   name: string;
   version: string;
   private?: boolean;
   files: string[];
+  exports: Record<string, unknown>;
   types?: string;
   dependencies?: Versions;
+  optionalDependencies?: Versions;
   peerDependencies?: Versions;
   devDependencies?: Versions;
   scripts?: Versions;
@@ -75,7 +77,7 @@ export function pnpmFlagsOf(names: readonly string[]): string[] {
  * ordinary dependency up in the registry, and a bundled one would break `instanceof`.
  */
 function packedManifestOf(name: string): Manifest {
-  const { scripts: _scripts, devDependencies: _tools, ...manifest } = manifestOf(name);
+  const manifest = manifestOf(name);
   const dependencies = { ...manifest.dependencies };
   const peerDependencies = { ...manifest.peerDependencies };
   for (const peer of workspaceDependenciesOf(name)) {
@@ -98,8 +100,8 @@ export function referenceOf(name: string): string {
 let repository: Repository | undefined;
 
 /** Copies what a package ships into `directory`, and adds its documentation. @returns that directory. */
-export function stage(name: string, directory: string): string {
-  const { files: listed, ...manifest } = packedManifestOf(name);
+export function stage(name: string, directory: string, source = packedManifestOf(name)): string {
+  const { files: listed, scripts: _scripts, devDependencies: _tools, ...manifest } = source;
   // The source maps refer to src.
   const shipped = [...new Set([...listed, "src"])];
   for (const file of shipped) cpSync(join(directoryOf(name), file), join(directory, file), { recursive: true });

@@ -14,7 +14,10 @@ const rules: readonly (readonly [RegExp, Part])[] = [
     /^(tests|bench|\.ci|\.github|examples|scripts\/(ci|cluster|docs|guides|packs|qualify|suites|testing|tidy))\//,
     "checks",
   ],
-  [/^(biome\.json|knip\.json|scripts\/(test|verify)\.sh|scripts\/release\/(main|cut|shipped-code)\.ts)$/, "checks"],
+  [
+    /^(biome\.json|knip\.json|scripts\/(test|verify)\.sh|scripts\/release\/(main|cut|publish|publication|shipped-code)\.ts)$/,
+    "checks",
+  ],
   [/^[^/]+\/[^/]+\/(test\/|vitest\.config\.ts$)/, "checks"],
   [/^packages\/([^/]+\/bench|state-machine\/model)\//, "checks"],
 ];

@@ -11,6 +11,7 @@ const rows: readonly (readonly [name: string, seconds: number, releases: "all" |
   ["backup-search", 1040, "minor"],
   ["console", 510, "minor"], // It checks diagnoses, so it runs beside the search, which has a low priority.
   ["sim-witness", 170, "minor"],
+  ["registry", 100, "minor"],
   ["binary", 30, "all"],
   ["upgrade", 100, "all"],
   ["chaos", 70, "all"],

@@ -184,6 +184,7 @@ const rows: readonly (readonly [Suite["tier"], name: string, seconds: number, co
   ["slow", "sim-witness-liveness", 300, `nice pnpm sim --witness --liveness --from \${SEED:-1} --seeds \${SIM_SEEDS:-60}`, ["tests/sim/src/witness/**", inPackage("core", "{witness,availability}")]],
   ["slow", "sim-masking", 900, `nice pnpm sim --masking --from \${SEED:-1} --seeds \${SIM_SEEDS:-500}`, ["tests/sim/src/liveness/**"]],
   ["slow", "packs", 200, "nice node scripts/packs/checks/main.ts readmes pnpm-add examples commonjs bundles", ["@server", "@replica", "{scripts/packs,scripts/docs/library-api,examples}/**", "scripts/docs/*.ts", "packages/*/README.md", "docs/libraries.md"]],
+  ["slow", "registry", 100, "nice node scripts/packs/checks/main.ts registry", ["scripts/packs/**", "scripts/release/publi*.ts", "packages/*/package.json"]],
   ["slow", "client-runtimes", 120, node("client-runtimes/main.ts"), ["@client", "tests/system/client-runtimes/**", "scripts/packs/**"], { needs: ["openssl", "linux"] }],
   ["slow", "client-restore", 20, node("client-restore.ts"), ["@client", "tests/system/client-restore.ts"], { needs: ["etcd"] }],
   ["slow", "safety-rules", 240, "nice node scripts/testing/measure/main.ts rules", ["scripts/testing/measure/**"]],

@@ -1,5 +1,5 @@
 // Packs all packages once, and uses the tarballs in projects outside the repository.
-// Arguments: "readmes", "pnpm-add", "examples", "programs", "commonjs", "bundles"; all when absent.
+// Arguments: "readmes", "pnpm-add", "examples", "programs", "commonjs", "bundles", "registry"; all when absent.
 // "linked-programs" is "programs" with the workspace's build in place of the tarballs, and runs only by name.
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
@@ -11,6 +11,7 @@ import { checkCommonJs } from "./commonjs.ts";
 import { checkExamples } from "./examples.ts";
 import { checkLinkedPrograms, checkPackedPrograms } from "./programs.ts";
 import { checkReadmes } from "./readmes.ts";
+import { checkRegistry } from "./registry.ts";
 import { checkPnpmAdd } from "./side-by-side.ts";
 import { startTlsFront } from "./tls-front.ts";
 import { directoryOf, libraries, packPackages, product } from "../pack-packages.ts";
@@ -24,10 +25,11 @@ const groups = {
   "linked-programs": checkLinkedPrograms,
   commonjs: checkCommonJs,
   bundles: checkBundles,
+  registry: checkRegistry,
 };
 const named = process.argv.slice(2);
-const needsTarballs = (name: string): boolean => name !== "linked-programs";
-const wanted = named.length > 0 ? named : Object.keys(groups).filter(needsTarballs);
+const needsTarballs = (name: string): boolean => name !== "linked-programs" && name !== "registry";
+const wanted = named.length > 0 ? named : Object.keys(groups).filter((name) => name !== "linked-programs");
 const unknown = wanted.filter((name) => !(name in groups));
 if (unknown.length > 0) throw new Error(`unknown group ${unknown.join(", ")}`);
 

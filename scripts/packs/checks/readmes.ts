@@ -43,7 +43,8 @@ function writeProject(name: string, project: string, work: string): void {
   writeFileSync(join(project, "package.json"), JSON.stringify({ name, private: true, type: "module", dependencies }));
 }
 
-async function checkExamples(name: string, project: string): Promise<void> {
+/** Saves the examples of a package's README in the project. @returns their files. */
+export async function writeExamples(name: string, project: string): Promise<string[]> {
   const text = readFileSync(join(directoryOf(name), "README.md"), "utf8");
   // The example of replica listens on this port.
   const readme = text.replaceAll(":7391", `:${await findFreePort()}`);
@@ -55,6 +56,11 @@ async function checkExamples(name: string, project: string): Promise<void> {
   const proto = /^```proto\n(.*?)^```$/ms.exec(readme)?.[1];
   if (proto !== undefined) writeFileSync(join(project, "demo.proto"), proto);
   if (files.length === 0) throw new Error("its README has no example");
+  return files;
+}
+
+async function checkExamples(name: string, project: string): Promise<void> {
+  const files = await writeExamples(name, project);
   // The declaration files in the tarballs are checked too.
   writeFileSync(join(project, "tsconfig.json"), readFileSync(join(root, "examples/tsconfig.json")));
   await run(project, join(root, "node_modules/.bin/tsc"));

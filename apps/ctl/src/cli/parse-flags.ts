@@ -26,7 +26,8 @@ export function parseArguments(argv: readonly string[], table: FlagTable): Parse
   const given = new Set<string>();
   const args: string[] = [];
   let argsBeforeDash: number | undefined;
-  for (const item of scanGoFlags(argv, table)) {
+  const items = [...scanGoFlags(argv, table)];
+  for (const item of items) {
     if (item.kind === "argument") args.push(item.arg);
     else if (item.kind === "end") argsBeforeDash = args.length;
     else if (item.kind !== "flag") throw usageFailure(describeFlagError(item));
@@ -39,7 +40,19 @@ export function parseArguments(argv: readonly string[], table: FlagTable): Parse
       given.add(name);
     }
   }
+  if (args.length > 1) refuseAmbiguousWord(items, table);
   return { values, given, args, argsBeforeDash };
+}
+
+/** If there are other arguments, the word after a flag that stands alone may be its mistyped value, such as a path. */
+function refuseAmbiguousWord(items: readonly GoFlagItem[], table: FlagTable): void {
+  for (const [at, item] of items.entries()) {
+    if (item.kind !== "flag" || items[at + 1]?.kind !== "argument") continue;
+    const spec = table[item.name];
+    if (spec?.kind !== "string" || item.text !== spec.optional?.value) continue;
+    const advice = `write --${item.name}=VALUE, or put the arguments before the flag`;
+    throw usageFailure(`the word after --${item.name} could be its value or an argument: ${advice}`);
+  }
 }
 
 /** The name of the flag with this one-letter form. */

@@ -236,6 +236,15 @@ describe("arguments about the past", () => {
       expect(run).toMatchObject({ exitCode: 128, stdout: "", stderr: `Error: ${message}\n`, requests: [] });
     });
   }
+
+  it.each(["log --prefix --archive /mnt/backups a/", "diff a/ --prefix --archive backups --from=5"])(
+    "do not take a path after --archive as a further prefix: %s",
+    async (line) => {
+      const run = await runFake(line.split(" "));
+      expect(run).toMatchObject({ exitCode: 1, requests: [] });
+      expect(run.stderr).toContain("the word after --archive could be its value or an argument");
+    },
+  );
 });
 
 it("names the command that reads backups in a build that cannot", async () => {

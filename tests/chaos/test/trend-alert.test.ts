@@ -30,6 +30,8 @@ const commits = (percent: number) => histogram("etcd_disk_backend_commit", perce
 const puts = (percent: number) => histogram("etcd_server_request", percent, ',type="Put"');
 const calls = (code: string, service = "KV") =>
   on("grpc_server_handled_total", "a", `,grpc_service="etcdserverpb.${service}",grpc_type="unary",grpc_code="${code}"`);
+const quotaRefusals = on("quorate_quota_refusals_total", "a", ',prefix="/app/"');
+const refusedByQuota = { [calls("ResourceExhausted")]: "0+50x120", [quotaRefusals]: "0+50x120" };
 const database = (values: string) =>
   Object.fromEntries(
     ["a", "b"].flatMap((member) => [
@@ -63,6 +65,10 @@ it.skipIf(lacksPromtool)("each slow fault raises one alert (needs promtool)", ()
     // Clients have a learner among their endpoints.
     scenario(["SomeRequestsFailing"], { [calls("OK")]: "0+75x120", [calls("FailedPrecondition")]: "0+25x120" }),
     scenario(["RequestsFailing"], { [calls("Unavailable", "Auth")]: "0+1x120" }),
+    // A tenant that is at its quota pages nobody, and hides no other failure.
+    scenario(["SomeRequestsFailing"], refusedByQuota),
+    scenario(["RequestsFailing"], { ...refusedByQuota, [calls("Unavailable")]: "0+50x120" }),
+    scenario(["RequestsFailing"], { ...refusedByQuota, [quotaRefusals]: "7+0x120" }),
     scenario(["ProposalsFailing"], { [on("etcd_server_proposals_failed_total")]: "0+300x120" }),
     scenario(["GrowingFast"], database("100+10x120")),
     scenario(["DiskFilling"], disk(`${39 * gibibyte}-${gibibyte / 8}x120`)),

@@ -7,7 +7,9 @@ export async function runProgram(argv: readonly string[], options: ProgramOption
   const { spawn } = await import("node:child_process");
   const [program = "", ...rest] = argv;
   const stdin = options.stdin === "none" ? "ignore" : "inherit";
-  const env = { ...process.env, ...options.env };
+  // The launcher records these for `lock` whenever that word is on the command line. They describe our caller only.
+  const inherited = Object.entries(process.env).filter(([name]) => !name.startsWith("QUORATE_CALLER_"));
+  const env = { ...Object.fromEntries(inherited), ...options.env };
   return endOf(spawn(program, rest, { env, stdio: [stdin, "inherit", "inherit"] }));
 }
 

@@ -1,4 +1,4 @@
-import { describe, expect, it } from "vitest";
+import { describe, expect, it, onTestFinished, vi } from "vitest";
 import { runProgram } from "../../src/process/child.js";
 
 describe("runProgram", () => {
@@ -12,4 +12,12 @@ describe("runProgram", () => {
       expect(await runProgram([program], { env: {}, stdin: "none" })).toEqual({ kind: "failed", message });
     });
   }
+
+  it("passes on the environment without what the launcher has recorded for lock", async () => {
+    vi.stubEnv("QUORATE_CALLER_ENVIRONMENT", "QT0x").stubEnv("KEPT", "a");
+    onTestFinished(() => void vi.unstubAllEnvs());
+    const check = 'test "$QUORATE_CALLER_ENVIRONMENT$KEPT$ADDED" = ab';
+    const end = await runProgram(["sh", "-c", check], { env: { ADDED: "b" }, stdin: "none" });
+    expect(end).toEqual({ kind: "exited", code: 0 });
+  });
 });

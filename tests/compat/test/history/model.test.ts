@@ -152,7 +152,10 @@ describe(`the history in a backup (seed ${seed})`, { timeout: 300_000 }, () => {
       ["diff", ...keys, "--from=2"],
       ["log", ...keys, "--rev=2.."],
     ]) {
-      expect(await work.ctl(backed, ...words, snapshot), words.join(" ")).toEqual(await work.ctl(backed, ...words));
+      const expected = await work.ctl(backed, ...words);
+      // Only the cluster's own history suggests the archive.
+      const stderr = expected.stderr.replace("; if the cluster has a continuous backup, add --archive", "");
+      expect(await work.ctl(backed, ...words, snapshot), words.join(" ")).toEqual({ ...expected, stderr });
     }
   });
 

@@ -67,6 +67,7 @@ export class ProposalSpans {
   /** When the driver last took a `Ready` while a request was traced, on the wall clock. Raft's spans end then. */
   readyMs = 0;
   #commit = 0;
+  #leaderChangedMs = 0;
   readonly #tracer: Tracer | undefined;
   readonly #verbose: VerboseTracer;
   readonly #bySerial = new Map<Key, TracedEntry>();
@@ -198,6 +199,7 @@ export class ProposalSpans {
 
   /** Another member leads: entries of other members that are not stored here yet may never be. */
   leaderChanged(): void {
+    if (this.#bySerial.size > 0) this.#leaderChangedMs = this.#clock.wallMs();
     this.#follower?.clear();
     for (const key of [...this.#bySerial.keys()]) if (typeof key === "string") this.dropped(key, "core/leader-changed");
   }
@@ -210,8 +212,14 @@ export class ProposalSpans {
 
   /** A request was lost with its leader. The spans of that attempt end, and those of the next one begin. */
   proposedAgain(serial: number): void {
-    const parent = this.#bySerial.get(serial)?.parent;
-    if (parent === undefined) return;
+    const traced = this.#bySerial.get(serial);
+    if (traced === undefined) return;
+    const { parent, index, sinceMs } = traced;
+    // Raft's spans end when the entry is overwritten, but only an applied entry of the new term proves it lost.
+    if (index !== 0) {
+      const ports = { clock: this.#clock, tracer: this.#tracer };
+      startPastWait(ports, "core.wait-applied", contextOf(parent), Math.max(sinceMs, this.#leaderChangedMs))?.end();
+    }
     this.dropped(serial, "core/leader-changed");
     this.#propose(serial, parent, undefined);
   }

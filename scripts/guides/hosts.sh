@@ -1,5 +1,5 @@
 # The hosts of the operator's manual, m1 to m5 at 10.0.0.1 to 10.0.0.5. Each is a network and mount namespace inside the
-# guide's own, with an empty /etc, /usr/local/bin and /var/lib. The two functions below stand in for the programs that
+# guide's own, with an empty /etc, /usr/local/bin, /var/lib and /var/log. The two functions below stand in for the programs that
 # reach a host, and host-programs/ for those that manage it.
 case $REPOSITORY:$GUIDE_STATE in /var/lib/* | *:/var/lib/*) skip "the hosts' /var/lib would hide the checkout" ;; esac
 ip link add hosts type bridge || skip "this machine cannot create a network bridge"
@@ -29,7 +29,7 @@ for number in {1..5}; do
   mkdir "$GUIDE_STATE/home-m$number"
   # The host exists for `ssh` only once its directories hide those of the machine.
   unshare --net --mount bash -ec '
-    for directory in /etc /usr/local/bin /var/lib; do mount -t tmpfs -o mode=755 tmpfs $directory; done
+    for directory in /etc /usr/local/bin /var/lib /var/log; do mount -t tmpfs -o mode=755 tmpfs $directory; done
     mkdir -p /etc/systemd/system
     cp "$GUIDE_STATE/hosts" /etc/hosts
     echo root:x:0:0::/:/bin/bash >/etc/passwd

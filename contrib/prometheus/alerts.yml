@@ -356,13 +356,16 @@ groups:
           runbook_url: docs/monitoring.md#masked-faults
       - alert: QuorateRequestsFailing
         # FailedPrecondition is a healthy member's answer to a needless login, or to a user or lease that already exists.
-        # So is ResourceExhausted for a tenant at its quota, which raises only warnings.
+        # So is ResourceExhausted while nearly all of a member's are for tenants at their quotas, which raises only warnings.
         expr: |-
           max by (job) (
             sum by (job, grpc_method) (
               rate(grpc_server_handled_total{grpc_service=~"etcdserverpb.*",grpc_type="unary",grpc_code=~"Unknown|Internal|Unavailable|DataLoss|DeadlineExceeded"}[2m])
               or rate(grpc_server_handled_total{grpc_service=~"etcdserverpb.*",grpc_type="unary",grpc_code="ResourceExhausted"}[2m])
-              unless on (job, instance) rate(quorate_quota_refusals_total[2m]) > 0
+              unless on (job, instance) (
+                sum by (job, instance) (rate(quorate_quota_refusals_total[2m]))
+                > 0.9 * sum by (job, instance) (rate(grpc_server_handled_total{grpc_code="ResourceExhausted"}[2m]))
+              )
             )
             / sum by (job, grpc_method) (rate(grpc_server_handled_total{grpc_service=~"etcdserverpb.*",grpc_type="unary"}[2m]))
           ) > 0.05

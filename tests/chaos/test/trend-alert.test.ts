@@ -69,6 +69,7 @@ it.skipIf(lacksPromtool)("each slow fault raises one alert (needs promtool)", ()
     scenario(["SomeRequestsFailing"], refusedByQuota),
     scenario(["RequestsFailing"], { ...refusedByQuota, [calls("Unavailable")]: "0+50x120" }),
     scenario(["RequestsFailing"], { ...refusedByQuota, [quotaRefusals]: "7+0x120" }),
+    scenario(["RequestsFailing"], { ...refusedByQuota, [quotaRefusals]: "0+1x120" }),
     scenario(["ProposalsFailing"], { [on("etcd_server_proposals_failed_total")]: "0+300x120" }),
     scenario(["GrowingFast"], database("100+10x120")),
     scenario(["DiskFilling"], disk(`${39 * gibibyte}-${gibibyte / 8}x120`)),

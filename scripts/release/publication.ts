@@ -35,7 +35,9 @@ export function publicationOf(workspace: readonly Manifest[]): Manifest[] {
 /** npm never accepts a version twice, so other code must not take the number of a release. */
 export function requireReleaseCommit(root: string): void {
   const subject = `Release ${versionOf(root)}`;
-  const isClean = commitOf(root)?.endsWith(".dirty") === false;
-  if (isClean && execFileSync("git", ["log", "-1", "--format=%s"], { cwd: root }).toString().trim() === subject) return;
-  throw new Error(`this is not a release: check out the commit "${subject}", without uncommitted changes`);
+  const git = (...words: string[]): string => execFileSync("git", words, { cwd: root, encoding: "utf8" }).trim();
+  if (commitOf(root)?.endsWith(".dirty") !== false || git("log", "-1", "--format=%s") !== subject)
+    throw new Error(`this is not a release: check out the commit "${subject}", without uncommitted changes`);
+  const untracked = git("ls-files", "--others", "--exclude-standard", "packages");
+  if (untracked !== "") throw new Error(`remove these untracked files, which could be published:\n${untracked}`);
 }

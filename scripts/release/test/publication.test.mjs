@@ -44,6 +44,8 @@ it("only the unchanged commit of a release is published", (test) => {
   refuses(/check out the commit "Release 0.9.0"/);
   cutRelease(root, "1.0.0", () => {});
   requireReleaseCommit(root);
+  write("packages/a/src/.env", "");
+  refuses(/untracked files.*\npackages\/a\/src\/\.env/);
   write("CHANGELOG.md", "");
   refuses(/without uncommitted changes/);
   git("commit", "--all", "--message=Go on");

@@ -146,6 +146,46 @@ describe("a quota", () => {
     }
   });
 
+  it("stops counting a write as in flight whose result a snapshot has hidden from its member", async () => {
+    const { harness, leader, must, mvcc } = await started({ options: { snapshotCount: 20, catchUpEntries: 5 } });
+    const { cluster } = harness;
+    const follower = harness.founders.find((member) => member !== leader) as MemberId;
+    await must("Quota/Set", { prefix: "/app/", bytesLimit: 100_000n });
+    await harness.level();
+    // It is larger than the window, so no other write of this member passes it.
+    const write = { key: "/app/large", value: data.token(10_000) };
+    cluster.network.cut(leader, follower);
+    const hidden = harness.begin(follower, "KV/Put", write);
+    const others = Array.from({ length: 50 }, () => harness.begin(leader, "KV/Put", { key: "/other" }));
+    await cluster.until(() => others.every(({ isOver }) => isOver));
+
+    for (let n = 0; n < 25; n++) await must("KV/Put", { key: "/other" });
+    expect(readUse(mvcc, "/app/").keys).toBe(1);
+    cluster.network.heal();
+    await cluster.until(() => hidden.isOver);
+    expect(hidden.status).toMatchObject({ code: 14, message: "etcdserver: request timed out" });
+    await harness.must(follower, "KV/Put", write);
+  });
+
+  it("counts a write as in flight while a former leader proposes it again", async () => {
+    const network = { dropChance: 0, repeatChance: 0, delayMsMin: 10, delayMsMax: 10 };
+    const { harness, leader, must } = await started({ network });
+    const { cluster } = harness;
+    await must("Quota/Set", { prefix: "/app/", bytesLimit: 100_000n });
+    await harness.level();
+    for (const other of harness.founders) {
+      cluster.network.cut(leader, other);
+      cluster.network.cut(other, leader);
+    }
+    const calls = [30_000, 80_000].map((bytes, n) =>
+      harness.begin(leader, "KV/Put", { key: `/app/${n}`, value: data.token(bytes) }),
+    );
+    await cluster.advance(3000);
+    cluster.network.heal();
+    await cluster.until(() => calls.every(({ isOver }) => isOver));
+    expect(calls.map(({ status }) => status?.code)).toEqual([0, 8]);
+  });
+
   it("keeps leases, and a transaction of many tiny puts, from raising NOSPACE", async () => {
     const options = { quotaBytes: 400_000, requestBytesMax: 100_000 };
     const { harness, leader, must, ask } = await started({ members: 1, options });

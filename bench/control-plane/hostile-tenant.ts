@@ -73,10 +73,14 @@ const floods = members.flatMap(({ clientUrl }) =>
   }),
 );
 
-const peak = { usedBytes: 0, fileBytes: 0 };
+const peak = { usedBytes: 0, shownBytes: 0, fileBytes: 0 };
+const observers = members.map(({ clientUrl }) => connect(clientUrl));
 async function observe(second: number): Promise<void> {
-  const { quotas } = await admin.call(rpcs.quotaList, { prefixes: [prefix] });
-  peak.usedBytes = Math.max(peak.usedBytes, Number(quotas[0]?.usedBytes));
+  const lists = await Promise.all(observers.map((client) => client.call(rpcs.quotaList, { prefixes: [prefix] })));
+  const uses = lists.map(({ quotas }) => Number(quotas[0]?.usedBytes));
+  // A member that is still compacting counts history that the others have removed, beside the writes that they admit.
+  peak.usedBytes = Math.max(peak.usedBytes, Math.min(...uses));
+  peak.shownBytes = Math.max(peak.shownBytes, ...uses);
   peak.fileBytes = Math.max(peak.fileBytes, Number((await admin.call(rpcs.status, {})).dbSize));
   if (second % 20 === 0) await admin.call(rpcs.deleteRange, { key: prefix, rangeEnd: Buffer.from("/app0") });
 }
@@ -95,10 +99,15 @@ const fullness = peak.usedBytes / Number(limits.bytesLimit);
 for (const [outcome, count] of outcomes) console.log(`tenant: ${count} times: ${outcome}`);
 for (const failure of failures.slice(0, 5)) console.log(`Kubernetes: ${failure.trim()}`);
 for (const failure of adminFailures.slice(0, 5)) console.log(`operator: ${failure}`);
+if (leaderChanges + failures.length > 0)
+  for (const { log } of members) console.log(log.match(/^.*(leadership|elect|stalled|short of).*$/gm)?.join("\n"));
 if (failuresBefore > 0)
   console.log(`${failuresBefore} requests had failed before the flood, so the machine is too slow`);
 console.log(
   `peak: ${(100 * fullness).toFixed(1)}% of the quota, a database of ${Math.round(peak.fileBytes / mib)} MiB`,
+);
+console.log(
+  `while it compacted, a member counted ${((100 * peak.shownBytes) / Number(limits.bytesLimit)).toFixed(1)}%`,
 );
 console.log(`${failures.length} failed Kubernetes requests, ${alarms.length} alarms, ${leaderChanges} leader changes`);
 const faults = failures.length + adminFailures.length + alarms.length + leaderChanges;

@@ -18,7 +18,8 @@ export function Migration() {
   return (
     <section aria-label={translate("Migration from etcd")}>
       <h2>{translate("Migration from etcd")}</h2>
-      <div class="wide-table">
+      {/* biome-ignore lint/a11y/noNoninteractiveTabindex: it scrolls, and the keyboard has to reach that */}
+      <div class="wide-table" tabIndex={0}>
         <table>
           <thead>
             <tr>

@@ -10,7 +10,8 @@ export function RoundTrips({ members }: { members: readonly MemberHealth[] }) {
   return (
     <section class="round-trips">
       <h2>{translate("Round-trip time between members")}</h2>
-      <div class="wide-table">
+      {/* biome-ignore lint/a11y/noNoninteractiveTabindex: it scrolls, and the keyboard has to reach that */}
+      <div class="wide-table" tabIndex={0}>
         <table>
           <thead>
             <tr>

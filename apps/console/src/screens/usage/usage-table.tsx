@@ -12,7 +12,8 @@ export function UsageTable({ label, header, rows }: { label: string; header: Row
     ));
   if (rows.length === 0) return undefined;
   return (
-    <div class="wide-table">
+    // biome-ignore lint/a11y/noNoninteractiveTabindex: it scrolls, and the keyboard has to reach that
+    <div class="wide-table" tabIndex={0}>
       <table class="usage" aria-label={label}>
         <thead>
           <tr>{cells(header, "th")}</tr>

@@ -5,6 +5,7 @@ import type { MigrationMember } from "../../member/diagnostics.js";
 import { byName } from "../../member/member-order.js";
 import { CommandLine } from "../../components/command-line.js";
 import { usePolled } from "../../components/polled.js";
+import { WideTable } from "../../components/wide-table.js";
 
 const pollEveryMs = 5000;
 
@@ -18,27 +19,24 @@ export function Migration() {
   return (
     <section aria-label={translate("Migration from etcd")}>
       <h2>{translate("Migration from etcd")}</h2>
-      {/* biome-ignore lint/a11y/noNoninteractiveTabindex: it scrolls, and the keyboard has to reach that */}
-      <div class="wide-table" tabIndex={0}>
-        <table>
-          <thead>
-            <tr>
-              <th scope="col">{translate("Member")}</th>
-              <th scope="col">{translate("Program")}</th>
-              <th scope="col">{translate("Key history hash")}</th>
+      <WideTable>
+        <thead>
+          <tr>
+            <th scope="col">{translate("Member")}</th>
+            <th scope="col">{translate("Program")}</th>
+            <th scope="col">{translate("Key history hash")}</th>
+          </tr>
+        </thead>
+        <tbody>
+          {members.toSorted(byName).map((member) => (
+            <tr key={member.ID}>
+              <th scope="row">{member.name ?? BigInt(member.ID).toString(16)}</th>
+              <td>{programOf(member)}</td>
+              <td>{hashOf(member)}</td>
             </tr>
-          </thead>
-          <tbody>
-            {members.toSorted(byName).map((member) => (
-              <tr key={member.ID}>
-                <th scope="row">{member.name ?? BigInt(member.ID).toString(16)}</th>
-                <td>{programOf(member)}</td>
-                <td>{hashOf(member)}</td>
-              </tr>
-            ))}
-          </tbody>
-        </table>
-      </div>
+          ))}
+        </tbody>
+      </WideTable>
       <p class={`verdict ${differs ? "bad" : "note"}`}>
         <strong>{translate("Next step:")}</strong> {nextStep}
       </p>

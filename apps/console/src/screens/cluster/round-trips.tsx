@@ -1,5 +1,6 @@
 import { translate } from "../../language/translate.js";
 import type { MemberHealth } from "../../member/health.js";
+import { WideTable } from "../../components/wide-table.js";
 
 const slowMs = 10;
 
@@ -10,41 +11,38 @@ export function RoundTrips({ members }: { members: readonly MemberHealth[] }) {
   return (
     <section class="round-trips">
       <h2>{translate("Round-trip time between members")}</h2>
-      {/* biome-ignore lint/a11y/noNoninteractiveTabindex: it scrolls, and the keyboard has to reach that */}
-      <div class="wide-table" tabIndex={0}>
-        <table>
-          <thead>
-            <tr>
-              <th scope="col">{translate("From / to")}</th>
-              {members.map(({ member }) => (
-                <th key={member.id} scope="col">
-                  {member.name}
-                </th>
-              ))}
-            </tr>
-          </thead>
-          <tbody>
-            {members.map(({ member, roundTripsMs }) => (
-              <tr key={member.id}>
-                <th scope="row">{member.name}</th>
-                {members.map(({ member: to }) => {
-                  const ms = roundTripsMs.get(to.id);
-                  const isSlow = ms !== undefined && ms > slowMs && ms >= slowest / 2;
-                  return (
-                    <td key={to.id} class={isSlow ? "slow" : ""}>
-                      {to.id === member.id
-                        ? ""
-                        : ms === undefined
-                          ? "–"
-                          : `${ms < 10 ? ms.toFixed(1) : Math.round(ms)} ms`}
-                    </td>
-                  );
-                })}
-              </tr>
+      <WideTable>
+        <thead>
+          <tr>
+            <th scope="col">{translate("From / to")}</th>
+            {members.map(({ member }) => (
+              <th key={member.id} scope="col">
+                {member.name}
+              </th>
             ))}
-          </tbody>
-        </table>
-      </div>
+          </tr>
+        </thead>
+        <tbody>
+          {members.map(({ member, roundTripsMs }) => (
+            <tr key={member.id}>
+              <th scope="row">{member.name}</th>
+              {members.map(({ member: to }) => {
+                const ms = roundTripsMs.get(to.id);
+                const isSlow = ms !== undefined && ms > slowMs && ms >= slowest / 2;
+                return (
+                  <td key={to.id} class={isSlow ? "slow" : ""}>
+                    {to.id === member.id
+                      ? ""
+                      : ms === undefined
+                        ? "–"
+                        : `${ms < 10 ? ms.toFixed(1) : Math.round(ms)} ms`}
+                  </td>
+                );
+              })}
+            </tr>
+          ))}
+        </tbody>
+      </WideTable>
       <p class="faint legend">
         <span class="slow">{translate("Amber")}</span>{" "}
         {translate(

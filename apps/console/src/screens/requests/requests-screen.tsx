@@ -7,6 +7,7 @@ import { CommandLine } from "../../components/command-line.js";
 import { ErrorAlert } from "../../components/error-alert.js";
 import { usePolled } from "../../components/polled.js";
 import { ScreenHeader } from "../../components/screen-header.js";
+import { WideTable } from "../../components/wide-table.js";
 import { urlOf, route } from "../../route.js";
 import { formatMicroseconds, shortMethod } from "./trace-format.js";
 import { Waterfall } from "./waterfall.js";
@@ -62,24 +63,22 @@ export function RequestsScreen() {
         <p class="faint">{translate("No such request in the last hour.")}</p>
       ) : undefined}
       {traces.length === 0 ? undefined : (
-        <div class="wide-table">
-          <table class="traces">
-            <thead>
-              <tr>
-                <th scope="col">{translate("Time")}</th>
-                <th scope="col">{translate("Request")}</th>
-                <th scope="col">{translate("Member")}</th>
-                <th scope="col">{translate("Duration")}</th>
-                <th scope="col">{translate("Explanation")}</th>
-              </tr>
-            </thead>
-            <tbody>
-              {traces.map((trace) => (
-                <TraceRow key={trace.id} trace={trace} />
-              ))}
-            </tbody>
-          </table>
-        </div>
+        <WideTable class="traces">
+          <thead>
+            <tr>
+              <th scope="col">{translate("Time")}</th>
+              <th scope="col">{translate("Request")}</th>
+              <th scope="col">{translate("Member")}</th>
+              <th scope="col">{translate("Duration")}</th>
+              <th scope="col">{translate("Explanation")}</th>
+            </tr>
+          </thead>
+          <tbody>
+            {traces.map((trace) => (
+              <TraceRow key={trace.id} trace={trace} />
+            ))}
+          </tbody>
+        </WideTable>
       )}
       {value?.more === true && limit < tracesMax ? (
         <div class="buttons">

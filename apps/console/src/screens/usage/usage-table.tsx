@@ -1,4 +1,5 @@
 import type { ComponentChildren } from "preact";
+import { WideTable } from "../../components/wide-table.js";
 
 type Row = Readonly<{ texts: readonly ComponentChildren[]; figures: readonly ComponentChildren[] }>;
 
@@ -12,19 +13,16 @@ export function UsageTable({ label, header, rows }: { label: string; header: Row
     ));
   if (rows.length === 0) return undefined;
   return (
-    // biome-ignore lint/a11y/noNoninteractiveTabindex: it scrolls, and the keyboard has to reach that
-    <div class="wide-table" tabIndex={0}>
-      <table class="usage" aria-label={label}>
-        <thead>
-          <tr>{cells(header, "th")}</tr>
-        </thead>
-        <tbody>
-          {rows.map((row, at) => (
-            <tr key={at}>{cells(row, "td")}</tr>
-          ))}
-        </tbody>
-      </table>
-    </div>
+    <WideTable class="usage" aria-label={label}>
+      <thead>
+        <tr>{cells(header, "th")}</tr>
+      </thead>
+      <tbody>
+        {rows.map((row, at) => (
+          <tr key={at}>{cells(row, "td")}</tr>
+        ))}
+      </tbody>
+    </WideTable>
   );
 }
 

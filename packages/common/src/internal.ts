@@ -78,6 +78,7 @@ export { type TlsFile, TlsFileError, type TlsFileFault, systemCaCertificates } f
 export { certificatesIn, whyClientCertificateFails } from "./tls/certificate-problems.js";
 export { commonNameOf, matchesHostname, subjectAltNames } from "./tls/names.js";
 export { verificationErrorOf } from "./tls/openssl-verdict.js";
+export { allowUnreadHandshake } from "./tls/unread-handshake.js";
 export { findIncompatibilities } from "./tls/verify-peer.js";
 export { VarintReader, varintLength, writeVarint } from "./varint.js";
 export type { Context, Span } from "@opentelemetry/api";

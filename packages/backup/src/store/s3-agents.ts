@@ -4,7 +4,7 @@ import { Agent as HttpsAgent } from "node:https";
 import type { Duplex } from "node:stream";
 import { connect, createSecureContext, type SecureContext } from "node:tls";
 import { dial, proxyFor } from "@quorate/common";
-import { sniNameOf, normalizedPem, systemCaCertificates } from "@quorate/common/internal";
+import { allowUnreadHandshake, sniNameOf, normalizedPem, systemCaCertificates } from "@quorate/common/internal";
 import { StoreError } from "./store-error.js";
 
 type Connected = (error: Error | null, socket: Duplex) => void;
@@ -30,12 +30,13 @@ export function s3Agents(connectTimeoutMs: number): { httpAgent: HttpAgent; http
       allowPartialTrustChain: true,
     });
     const servername = sniNameOf(socketAddress.host);
-    return connect({
+    const secure = connect({
       socket,
       host: socketAddress.host,
       secureContext,
       ...(servername === undefined ? {} : { servername }),
     });
+    return allowUnreadHandshake(secure);
   };
   const withConnector = <Agent extends HttpAgent>(scheme: "http" | "https", agent: Agent): Agent =>
     Object.assign(agent, {

@@ -6,6 +6,7 @@ import { acceptedNames, sniNameOf, checkServerName, type SocketPlace } from "../
 import { type Authorities, authoritiesOf, loadPeerVerifier } from "./verify-peer.js";
 import { verificationErrorOf, verifyServerChain } from "./openssl-verdict.js";
 import { presentedCertificates } from "./presented-certificates.js";
+import { allowUnreadHandshake } from "./unread-handshake.js";
 
 /** The TLS settings of a client. */
 export type ClientTls = Readonly<{
@@ -63,6 +64,7 @@ export async function connectTls(
     rejectUnauthorized: verifiesServer && verify === undefined,
     checkServerIdentity: (_, certificate) => checkServerName(place, serverName, certificate),
   });
+  if (protocol === "http/1.1") allowUnreadHandshake(socket);
 
   async function findVerificationError(): Promise<Error | undefined> {
     if (!verifiesServer) return undefined;

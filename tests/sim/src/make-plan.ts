@@ -2,6 +2,7 @@ import { SimulatedRandom } from "@quorate/testkit";
 import { makeMaintenanceSteps } from "./maintenance-work.js";
 import { makeMixedSteps } from "./make-mixed-steps.js";
 import { roomCount } from "./room-work.js";
+import { makeSharingSteps } from "./sharing-work.js";
 import type { ClientAction, Plan, Setting, Step, WorldAction } from "./plan.js";
 
 /** What a search may switch off. */
@@ -9,7 +10,7 @@ export type PlanOptions = Readonly<{
   faultsMs?: number | undefined;
   hasMembershipChanges?: boolean | undefined;
   hasCorruption?: boolean | undefined;
-  /** Runs with drawn limits also get overlapping maintenance. */
+  /** Runs with drawn limits also get overlapping maintenance, and changes of quotas and cluster settings. */
   hasMaintenance?: boolean | undefined;
 }>;
 
@@ -101,7 +102,7 @@ export function makePlan(seed: number, options: PlanOptions = {}): Plan {
   const corruptions = isCorrupted ? makeCorruptions(seed, faultsMs) : [];
   steps.push(...corruptions);
   const hasMaintenance = options.hasMaintenance === true && mixed.length > 0;
-  if (hasMaintenance) steps.push(...makeMaintenanceSteps(seed, faultsMs));
+  if (hasMaintenance) steps.push(...makeMaintenanceSteps(seed, faultsMs), ...makeSharingSteps(seed, faultsMs));
   const hasOldFormat = hasMaintenance && corruptions.length === 0 && disks !== "alone" && seed % 2 === 1;
   if (hasOldFormat) steps.push({ atMs: faultsMs / 2, who: "world", action: { kind: "stop", member: 0, downMs: 200 } });
   steps.sort((a, b) => a.atMs - b.atMs);

@@ -91,6 +91,7 @@ export type Step = Readonly<
     | { who: "client"; at: number; action: ClientAction }
     | { who: "rooms"; at: number; action: RoomAction }
     | { who: "operator"; at: number; action: OperatorAction }
+    | { who: "sharing"; at: number; action: SharingAction }
     | { who: "mixed"; at: number; action: MixedAction }
     | { who: "witness"; at: number; action: WitnessAction }
     | { who: "world"; action: WorldAction }
@@ -163,3 +164,11 @@ export type WitnessAction = Readonly<
 export type OperatorAction = Readonly<{
   kind: "snapshot" | "copy" | "scrub" | "usage" | "inspect" | "mirror" | "search";
 }>;
+
+/** A limit of -1 removes it, and a missing value unsets the setting. */
+export type SharingAction = Readonly<
+  | { kind: "set-quota"; prefix: string; bytes: number; keys: number }
+  | { kind: "remove-quota"; prefix: string }
+  | { kind: "list-quotas" }
+  | { kind: "change-setting"; name: string; value: string | undefined }
+>;

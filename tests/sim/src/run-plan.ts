@@ -18,6 +18,7 @@ import { ProgressCheck } from "./progress-check.js";
 import { checkRestored } from "./restored-snapshot.js";
 import { SimFailure } from "./sim-failure.js";
 import { RoomWork } from "./room-work.js";
+import { SharingWork } from "./sharing-work.js";
 import { SimWorld } from "./sim-world.js";
 import { Trace } from "./trace.js";
 import { WatchClient } from "./watch-client.js";
@@ -57,6 +58,9 @@ export type RunCounts = Readonly<typeof noOverlaps> &
     /** Snapshots and continuous backups that were restored and compared with the cluster. */
     restoredSnapshots: number;
     restoredBackups: number;
+    /** Acknowledged changes of quotas and settings, and quotas whose use was compared with a new measurement. */
+    sharingChanges?: number;
+    comparedQuotas?: number;
     /** Faults of whole volumes, and the starts that have got a new ID through `--join`. */
     volumeFaults?: number;
     joins?: number;
@@ -120,6 +124,7 @@ class Run {
   readonly #mixed: MixedWork;
   readonly #watchers: WatchClient[];
   readonly #maintenance: MaintenanceWork;
+  readonly #sharing: SharingWork;
   readonly #flood: Flood;
   readonly #nemesis: Nemesis;
   readonly #witness: WitnessWork | undefined;
@@ -141,6 +146,7 @@ class Run {
     this.#rooms = new RoomWork(world, this.#work);
     this.#mixed = new MixedWork(world, this.#log);
     this.#maintenance = new MaintenanceWork(world);
+    this.#sharing = new SharingWork(world);
     this.#flood = new Flood(world, seed + 9_000_011);
     this.#nemesis = new Nemesis(world, (at) => this.#work.run(at, { kind: "add-member", isLearner: true }));
     this.#witness = world.witness && new WitnessWork(world, world.witness, this.#work);
@@ -172,6 +178,7 @@ class Run {
       this.#world.runtimes.isFaulty = false;
       await this.#converge();
       this.#checkEnd();
+      if (this.#plan.steps.some(({ who }) => who === "sharing")) await this.#checkSharing();
       if (this.#plan.setting.hasMaintenance === true) await this.#checkRestores();
     } catch (error) {
       // What was rejected came first: a start that has failed would only show as a wait in vain.
@@ -212,6 +219,7 @@ class Run {
       else if (step.who === "mixed") this.#mixed.run(this.#world.pick(step.at), step.action);
       else if (step.who === "witness") this.#witness?.run(this.#world.pick(step.at), step.action);
       else if (step.who === "operator") this.#maintenance.run(this.#world.pick(step.at), step.action);
+      else if (step.who === "sharing") this.#sharing.run(this.#world.pick(step.at), step.action);
       else this.#work.run(this.#world.pick(step.at), step.action);
     }
     await this.#advance(Math.max(0, beganMs + this.#plan.faultsMs - cluster.clock.monotonicMs()));
@@ -361,6 +369,12 @@ class Run {
     }
   }
 
+  async #checkSharing(): Promise<void> {
+    const { cluster, truth } = this.#world;
+    const voters = cluster.running.filter((id) => !this.#isLearner(id));
+    await this.#sharing.check(voters, new PastStates(truth.revisions, truth.base).at(truth.revision));
+  }
+
   async #checkRestores(): Promise<void> {
     const { archive, cluster, truth } = this.#world;
     const directory = mkdtempSync(join(tmpdir(), "quorate-sim-restore-"));
@@ -427,6 +441,7 @@ class Run {
       ...this.#mixed.counts,
       ...this.#flood.counts,
       ...this.#maintenance.counts,
+      ...this.#sharing.counts,
       ...this.#restored,
       ...this.#world.runtimes.counts,
       ...this.#liveness?.counts,

@@ -41,3 +41,10 @@ it("reaches both stages of memory pressure, and recovers", async () => {
   }
   expect(Math.min(reached.high, reached.critical)).toBeGreaterThan(0);
 });
+
+it("changes quotas and settings during faults, and compares each quota's use with a new measurement", async () => {
+  const plan = plans.find(({ steps }) => steps.some(({ who }) => who === "sharing")) ?? expect.fail("no such plan");
+  const { failure, counts } = await runPlan(plan);
+  expect(failure).toBeUndefined();
+  expect(Math.min(counts.sharingChanges ?? 0, counts.comparedQuotas ?? 0)).toBeGreaterThan(0);
+});

@@ -68,6 +68,10 @@ export class OldPeers {
     return run !== undefined && run.isOld !== false && this.#ports.clock.monotonicMs() - run.loggedAtMs < intervalMs;
   }
 
+  forget(isGone: (member: MemberId) => boolean): void {
+    for (const member of this.#runs.keys()) if (isGone(member)) this.#runs.delete(member);
+  }
+
   async #askVersion(member: MemberId, run: Run, nowMs: number): Promise<void> {
     run.askedAtMs = nowMs;
     try {

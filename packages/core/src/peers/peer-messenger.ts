@@ -292,6 +292,7 @@ export class PeerMessenger implements PeerReceiver {
    */
   forget(isGone: (member: MemberId) => boolean): void {
     for (const member of this.#outboxes.keys()) if (isGone(member)) this.#outboxes.delete(member);
+    this.#oldPeers.forget(isGone);
   }
 
   linkLost(member: MemberId): void {

@@ -45,6 +45,8 @@ export class ValueChanges {
       // Every release declares this one, except during a repair.
       if (capabilities.of(id, "witness") === "yes") this.#lastSupport.set(id, capabilities.of(id, "named-values"));
     }
+    if (this.#lastSupport.size <= otherMembers.ids.length) return;
+    for (const id of this.#lastSupport.keys()) if (!otherMembers.ids.includes(id)) this.#lastSupport.delete(id);
   }
 
   /**

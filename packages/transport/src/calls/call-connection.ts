@@ -163,6 +163,7 @@ export class CallConnection {
     const id = this.#nextId;
     this.#nextId += 2;
     this.#calls.set(id, call);
+    if (timeoutMs !== undefined) call.deadlineMs = this.#options.clock.monotonicMs() + timeoutMs;
     // The call must be registered first, because `#startDraining` closes a connection that has no calls.
     if (this.#nextId > streamIdMax) this.#startDraining("the connection has no numbers left");
     this.#writeHeaders(id, this.#options.headerEncoder.encode(path, metadata, timeoutMs));
@@ -364,9 +365,13 @@ export class CallConnection {
 
   #onReset(id: number, payload: Buffer): void {
     const code = payload.readUInt32BE(0);
-    const status = statusOfReset[code] ?? Code.Internal;
+    const call = this.#calls.get(id);
+    if (call === undefined) return;
+    // A server resets a call at its deadline, and a busy client may read that before its own timer runs.
+    const isTimeout = code === ErrorCode.CANCEL && this.#options.clock.monotonicMs() >= call.deadlineMs;
+    const status = isTimeout ? Code.DeadlineExceeded : (statusOfReset[code] ?? Code.Internal);
     const message = `stream terminated by RST_STREAM with error code: ${code}`;
-    this.#calls.get(id)?.fail({ status, message, wasSent: code !== ErrorCode.REFUSED_STREAM });
+    call.fail({ status, message, wasSent: code !== ErrorCode.REFUSED_STREAM });
   }
 
   #onSettings(payload: Buffer): void {

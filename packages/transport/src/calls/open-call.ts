@@ -10,6 +10,8 @@ export interface OpenCall {
   sendWindow: number;
   /** Bytes received since the stream's last WINDOW_UPDATE. */
   unacknowledgedBytes: number;
+  /** The monotonic time at which the timeout that was sent to the server ends, or infinity. */
+  deadlineMs: number;
   /** True while the receiver applies backpressure. No WINDOW_UPDATE is sent then. */
   readonly isPaused: boolean;
   /** Called after data has moved to the output. Appends the callbacks that must run once that output is written. */

@@ -50,6 +50,7 @@ export class StreamingClientCall implements OpenCall, CallStream {
   readonly unsent: SendQueue = new SendQueue();
   sendWindow = 0;
   unacknowledgedBytes = 0;
+  deadlineMs = Number.POSITIVE_INFINITY;
   readonly #events: CallStreamEvents;
   readonly #messageBytesMax: number;
   #transport: StreamTransport | undefined;

@@ -10,6 +10,7 @@ export class UnaryClientCall implements OpenCall {
   readonly unsent: SendQueue = new SendQueue();
   sendWindow: number;
   unacknowledgedBytes = 0;
+  deadlineMs = Number.POSITIVE_INFINITY;
   readonly isPaused = false;
   readonly #responseBytesMax: number;
   readonly #done: (outcome: CallOutcome) => void;

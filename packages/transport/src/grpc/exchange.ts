@@ -2,6 +2,7 @@ import type { Span } from "@opentelemetry/api";
 import { assert, checkInteger, checkType } from "@quorate/common";
 import { copyBytes } from "@quorate/common/internal";
 import type { PeerInfo } from "../http2/engine.js";
+import { ErrorCode } from "../http2/protocol.js";
 import type { RequestHead } from "../http2/request-head.js";
 import { type Stream, type StreamConsumer, throttledWindowBytes } from "../http2/stream.js";
 import type { WheelEntry } from "../timing-wheel.js";
@@ -477,7 +478,9 @@ export class Exchange implements StreamConsumer, MessageSink, WheelEntry, UnaryC
   onExpire(): void {
     if (this.isCancelled) return this.stopCounting();
     this.cancel(Code.DeadlineExceeded);
-    this.sendStatus(deadlineExceeded, undefined);
+    // Go's client reports a status that follows a part of a message as "unexpected EOF", but a reset as its timeout.
+    if (this.restBytes > 0) this.stream.reset(ErrorCode.CANCEL);
+    else this.sendStatus(deadlineExceeded, undefined);
   }
 
   /** A client's timer starts before ours, so its reset arrives just ahead of our deadline. That counts as a timeout. */

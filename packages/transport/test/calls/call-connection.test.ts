@@ -291,6 +291,20 @@ describe("a connection", () => {
 });
 
 describe("a stream", () => {
+  it.each([
+    [ErrorCode.CANCEL, 49, Code.Canceled],
+    [ErrorCode.CANCEL, 50, Code.DeadlineExceeded],
+    [ErrorCode.INTERNAL_ERROR, 50, Code.Internal],
+  ])("that the server resets with %i after %i of its 50 ms ends with %i", async (error, ms, code) => {
+    const { channel, clock, lines } = build();
+    const ended = vi.fn();
+    channel.stream({ ...request, timeoutMs: 50 }, { message() {}, ended });
+    await lines(settings());
+    clock.advance(ms);
+    await lines(frame(FrameType.RST_STREAM, 0, 1, uint32(error)));
+    expect(ended.mock.calls.map(([status]) => status.code)).toEqual([code]);
+  });
+
   it.each<[number, string, Buffer[], string[]]>([
     [Code.OK, "", [head, data([0, 0, 0, 0, 0]), ok], ["RST_STREAM 1 code=0"]],
     [Code.Internal, "the answer ends in the middle of a message", [head, data([0]), ok], ["RST_STREAM 1 code=0"]],

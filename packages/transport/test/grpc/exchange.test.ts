@@ -78,6 +78,21 @@ describe("a call over the network", () => {
   );
 
   it.each([
+    [1, "RST_STREAM 1 code=8"],
+    [0, "HEADERS 1 end grpc-status=4 grpc-message=context deadline exceeded"],
+  ])("whose deadline passes with %i bytes of a message unsent ends with %s", (restBytes, last) => {
+    const { peer, call, route } = open("unary", {}, [["grpc-timeout", "1S"]]);
+    const cancelled = vi.fn(() => call.end());
+    call.onCancel(cancelled);
+    call.sendPiece([Buffer.of(1)], restBytes);
+    peer.lines();
+    peer.engine.clock.advance(2000);
+    expect(peer.lines()).toEqual([last]);
+    expect(cancelled).toHaveBeenCalledOnce();
+    expect([route?.handled[Code.DeadlineExceeded], route?.handled.reduce((sum, count) => sum + count)]).toEqual([1, 1]);
+  });
+
+  it.each([
     [899, Code.Canceled],
     [900, Code.DeadlineExceeded],
   ])("that is reset after %i of its 1,000 ms counts as %i", (ms, code) => {

@@ -41,12 +41,12 @@ export class ValueChanges {
   /** Call it regularly, so that a peer's release is still known while it is down or being repaired. */
   observePeers(): void {
     const { capabilities, otherMembers } = this.#dependencies;
-    for (const id of otherMembers.ids) {
+    const { ids } = otherMembers;
+    for (const id of ids) {
       // Every release declares this one, except during a repair.
       if (capabilities.of(id, "witness") === "yes") this.#lastSupport.set(id, capabilities.of(id, "named-values"));
     }
-    if (this.#lastSupport.size <= otherMembers.ids.length) return;
-    for (const id of this.#lastSupport.keys()) if (!otherMembers.ids.includes(id)) this.#lastSupport.delete(id);
+    for (const id of this.#lastSupport.keys()) if (!ids.includes(id)) this.#lastSupport.delete(id);
   }
 
   /**

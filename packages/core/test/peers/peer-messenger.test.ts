@@ -105,7 +105,7 @@ describe("a peer of an earlier release", () => {
       await clock.advance(1);
       return { stepped: pushed.flat().filter(({ kind }) => kind === "message").length, sent: sent.length };
     };
-    return { errors, clock, exchange };
+    return { mail, errors, clock, exchange };
   }
   const [none, both] = [0, 1].map((count) => ({ stepped: count, sent: count }));
 
@@ -128,6 +128,15 @@ describe("a peer of an earlier release", () => {
     const upgraded = buildMail(one, { seed: 9 });
     expect([await exchange(upgraded), await exchange(upgraded)]).toEqual([both, both]);
     expect(errors).toHaveLength(2);
+  });
+
+  it("is forgotten when it has been removed, and no sooner", async () => {
+    const { mail, exchange } = connect({ declared: () => [], version: () => "0.5.0" });
+    await exchange(buildMail(one));
+    mail.forget((member) => member !== one);
+    expect(await exchange()).toEqual(none);
+    mail.forget((member) => member === one);
+    expect(await exchange()).toEqual({ stepped: 0, sent: 1 });
   });
 
   it("is asked for its version again after a failure, and admitted meanwhile", async () => {

@@ -86,6 +86,8 @@ export const keptOfRemovedMembers: readonly RegExp[] = [
   /(Membership\.#removed|Buckets\.#buckets|Family\.#series|HistogramCell\.#counts)$/,
   // These hold the last handshake, whose header lists the removed members up to a limit.
   /(Metadata\.wireFields|HpackDecoder\.scratch|HeaderBlockCache\.slots)$/,
+  // So does the sender of the last snapshot, which the stack trace in its source's abort reason keeps alive.
+  /SnapshotSender\.route$/,
   // A leader keeps one number for each peer in these until its term ends.
   /(HeartbeatMonitor\.#sentAtMs|ReadQueue\.#acknowledged)$/,
   /^metric series$/,

@@ -1,4 +1,7 @@
-import { expect, it } from "vitest";
+import { once } from "node:events";
+import { constants, createServer } from "node:http2";
+import type { AddressInfo } from "node:net";
+import { expect, it, vi } from "vitest";
 import { originalMessage } from "../src/deadline.js";
 import { type Client, type ClientError, createClient, rpcs, streamRpcs } from "../src/index.js";
 import type { Transport } from "../src/transport.js";
@@ -54,6 +57,24 @@ for (const [kind, call] of Object.entries(calls)) {
     if (kind === "write") expect(error.mayHaveRun).toBe(true);
   });
 }
+
+it.each([
+  ["read", 60_000, 4],
+  ["stream", 60_000, 4],
+  ["read", 30_000, 1],
+  ["stream", 30_000, 1],
+])("reports a %s that is reset after %d of 60,000 ms with the status %d", async (kind, afterMs, status) => {
+  using now = vi.spyOn(Date, "now");
+  await using server = createServer().listen(0, "127.0.0.1");
+  server.on("stream", (stream) => {
+    now.mockReturnValue(Date.now() + afterMs); // The client's timer is late.
+    stream.close(constants.NGHTTP2_CANCEL);
+  });
+  await once(server, "listening");
+  const { port } = server.address() as AddressInfo;
+  await using client = createClient({ endpoints: `127.0.0.1:${port}`, attemptsMax: 1 });
+  await expect(calls[kind]?.(client, 60_000)).rejects.toMatchObject({ status });
+});
 
 it("logs in again if the login times out before the call that waits for it", async () => {
   await using member = await FakeMember.start();

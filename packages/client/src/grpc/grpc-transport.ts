@@ -104,27 +104,24 @@ class GrpcTransport implements Transport {
 
   serverStream(path: string, message: Uint8Array, settings: CallSettings, handlers: StreamHandlers): ReadStream {
     if (this.#isClosed) return closedStream(handlers);
-    const call = this.#client.makeServerStreamRequest(
-      path,
-      toBuffer,
-      identity,
-      message,
-      toMetadata(settings),
-      toDeadline(settings),
-    );
-    return this.#read(call, settings, handlers);
+    const deadline = toDeadline(settings);
+    const call = this.#client.makeServerStreamRequest(path, toBuffer, identity, message, toMetadata(settings), {
+      deadline,
+    });
+    return this.#read(call, { signal: settings.signal, deadline }, handlers);
   }
 
   bidi(path: string, settings: CallSettings, handlers: StreamHandlers): DuplexStream {
     if (this.#isClosed) return closedStream(handlers);
+    const deadline = toDeadline(settings);
     const call: ClientDuplexStream<Uint8Array, Uint8Array> = this.#client.makeBidiStreamRequest(
       path,
       toBuffer,
       identity,
       toMetadata(settings),
-      toDeadline(settings),
+      { deadline },
     );
-    const reading = this.#read(call, settings, handlers);
+    const reading = this.#read(call, { signal: settings.signal, deadline }, handlers);
     return {
       ...reading,
       send(message) {
@@ -145,13 +142,14 @@ class GrpcTransport implements Transport {
     return new Promise((resolve) => {
       const { signal } = settings;
       const abort = () => call.cancel();
+      const deadline = toDeadline(settings);
       const call = this.#client.makeUnaryRequest(
         path,
         toBuffer,
         identity,
         message,
         toMetadata(settings),
-        toDeadline(settings),
+        { deadline },
         (error, response) => {
           this.#openCalls.delete(call);
           signal?.removeEventListener("abort", abort);
@@ -159,7 +157,7 @@ class GrpcTransport implements Transport {
           else
             resolve({
               kind: "failed",
-              failure: this.#withCertificateHint(toFailure(error, call.getPeer(), this.#target)),
+              failure: this.#withCertificateHint(toFailure(error, call.getPeer(), this.#target, deadline)),
             });
         },
       );
@@ -208,8 +206,11 @@ class GrpcTransport implements Transport {
     });
   }
 
-  #read(call: ClientReadableStream<Uint8Array>, settings: CallSettings, handlers: StreamHandlers): ReadStream {
-    const { signal } = settings;
+  #read(
+    call: ClientReadableStream<Uint8Array>,
+    { signal, deadline }: Pick<CallSettings, "signal"> & { deadline: number },
+    handlers: StreamHandlers,
+  ): ReadStream {
     const abort = () => call.cancel();
     let isEnded = false;
     const end = (failure: CallFailure | undefined) => {
@@ -225,7 +226,7 @@ class GrpcTransport implements Transport {
     });
     // Messages that are still buffered when an error arrives are dropped, as if the stream had broken a moment earlier.
     call.on("error", (error: ServiceError) =>
-      end(this.#withCertificateHint(toFailure(error, call.getPeer(), this.#target))),
+      end(this.#withCertificateHint(toFailure(error, call.getPeer(), this.#target, deadline))),
     );
     call.on("end", () => end(undefined));
     if (signal?.aborted === true) abort();
@@ -248,17 +249,20 @@ function toMetadata(settings: CallSettings): Metadata {
   return metadata;
 }
 
-function toDeadline(settings: CallSettings): { deadline?: number } {
-  return settings.timeoutMs === undefined ? {} : { deadline: Date.now() + Math.max(0, settings.timeoutMs) };
+function toDeadline(settings: CallSettings): number {
+  return settings.timeoutMs === undefined ? Number.POSITIVE_INFINITY : Date.now() + Math.max(0, settings.timeoutMs);
 }
 
 /**
  * Converts an error of grpc-js. `getPeer` returns the channel's target until a call has its HTTP/2 stream, and the
  * server's address afterwards. So a call whose peer is still the target has sent nothing.
  */
-function toFailure(error: ServiceError | null, peer: string, target: string): CallFailure {
+function toFailure(error: ServiceError | null, peer: string, target: string, deadline: number): CallFailure {
   const wasSent = peer !== target;
   if (error === null) return { status: grpcStatus.INTERNAL, message: "the response has no message", wasSent };
+  // A server resets a call at its deadline, and a busy client may read that before its own timer runs.
+  if (error.code === grpcStatus.CANCELLED && error.details === "Call cancelled" && Date.now() >= deadline)
+    return { status: grpcStatus.DEADLINE_EXCEEDED, message: "context deadline exceeded", wasSent };
   // grpc-js appends the time to a failed connection's cause, so that no two would be equal.
   const message = (error.details ?? error.message).replace(/( \([\dT:.-]+Z\))?\. Resolution note: $/, "");
   // HTTP/2 guarantees that the server has not processed such a stream.

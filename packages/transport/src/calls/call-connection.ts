@@ -368,8 +368,9 @@ export class CallConnection {
     const call = this.#calls.get(id);
     if (call === undefined) return;
     // A server resets a call at its deadline, and a busy client may read that before its own timer runs.
-    const isTimeout = code === ErrorCode.CANCEL && this.#options.clock.monotonicMs() >= call.deadlineMs;
-    const status = isTimeout ? Code.DeadlineExceeded : (statusOfReset[code] ?? Code.Internal);
+    if (code === ErrorCode.CANCEL && this.#options.clock.monotonicMs() >= call.deadlineMs)
+      return call.fail({ status: Code.DeadlineExceeded, message: "context deadline exceeded", wasSent: true });
+    const status = statusOfReset[code] ?? Code.Internal;
     const message = `stream terminated by RST_STREAM with error code: ${code}`;
     call.fail({ status, message, wasSent: code !== ErrorCode.REFUSED_STREAM });
   }

@@ -4,6 +4,7 @@ import { awaitSteps, type LeaseId } from "@quorate/common";
 import { prefixEnd } from "@quorate/common/internal";
 import { DataGenerator } from "@quorate/tests-data";
 import { afterEach, describe, expect, it, vi } from "vitest";
+import { PrefixScan } from "../src/backend/query/prefix-scan.js";
 import type { MvccOptions, Write } from "../src/index.js";
 import { chargeOfPut, keyRangeFromWire, type MemberStore, PrefixIndex } from "../src/internal.js";
 import { Scans } from "../src/jobs/scans.js";
@@ -95,6 +96,24 @@ describe("the ledger of prefixes", () => {
     expect(space.chargedBytes).toBe(chargeOfPut(4, 6));
     await compactFully(store, store.revision);
     await vi.waitUntil(() => space.chargedBytes === 0);
+    await store.close();
+  });
+
+  it("does no work for the changes that earlier compactions have removed", async () => {
+    const store = open(`${scratchDirectory()}/db`, { storeThread: false });
+    store.prefixes.track(prefixes);
+    put(store, "/b/old", "stays");
+    const slices = vi.spyOn(PrefixScan.prototype, "advance");
+    const slicesAfter = async (changes: number): Promise<number> => {
+      for (let change = 0; change < changes; change++) put(store, "/a/1", String(change));
+      slices.mockClear();
+      await compactFully(store, store.revision);
+      await vi.waitUntil(() => store.prefixes.spaceOf("/a/").chargedBytes === chargeOfPut(4, `${changes - 1}`.length));
+      return slices.mock.calls.length;
+    };
+    await expectAgreementWithUsage(store);
+    expect([await slicesAfter(5000), await slicesAfter(2)]).toEqual([5, 1]);
+    await expectAgreementWithUsage(store);
     await store.close();
   });
 

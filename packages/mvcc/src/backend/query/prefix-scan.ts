@@ -39,8 +39,11 @@ export class PrefixScan {
     if ("lastRowId" in query) this.#endRowId = query.lastRowId + 1;
     else {
       const { lastRowId, revision: lastRevision } = readState(db);
-      const rowIdOf = (revision: number) => rowIdOfRevision({ lastRowId, lastRevision }, revision, prepareProbe(db));
-      [this.#nextRowId, this.#endRowId] = [rowIdOf(query.from), rowIdOf(query.to + 1)];
+      const probe = prepareProbe(db);
+      const rowIdOf = (revision: number) => rowIdOfRevision({ lastRowId, lastRevision }, revision, probe);
+      this.#endRowId = rowIdOf(query.to + 1);
+      // The slices count row IDs, so they must skip the gap that earlier compactions have left before this row.
+      this.#nextRowId = probe(rowIdOf(query.from))?.rowId ?? this.#endRowId;
     }
   }
 

@@ -21,7 +21,10 @@ export function prepareProbe(db: Connection): RowProbe {
   };
 }
 
-/** The row ID of the first change at or after a revision, or `lastRowId + 1` if there is none. */
+/**
+ * The lowest row ID that follows all changes before a revision, or `lastRowId + 1` for a future revision. A compaction
+ * may have removed that row, and any number of the following ones.
+ */
 export function rowIdOfRevision(end: HistoryEnd, revision: number, rowAt: RowProbe): number {
   if (revision > end.lastRevision) return end.lastRowId + 1;
   // Each revision has at least one change, so counting back from the end gives an upper bound, which is exact if every

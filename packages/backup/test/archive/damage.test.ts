@@ -59,6 +59,25 @@ describe("the loss of a first base", () => {
     expect(await failuresOf(store)).toEqual([]);
   });
 
+  it("is suspected if the segment before it is missing, because that is all that a loss up to a gap leaves", async () => {
+    const remains = [];
+    for (const hasEarlierPoints of [true, false]) {
+      const store = new MemoryStore();
+      const history = hasEarlierPoints ? (await started(store)).history : new History(store);
+      const writer = await history.open();
+      const segment = await history.append(writer, 10, 10);
+      const base = await history.base(writer, 10);
+      for (const name of [...namesOf(store, "/log/"), ...namesOf(store, "/base/")])
+        if (name !== base) store.objects.delete(name);
+      expect(await failuresOf(store)).toEqual([expect.stringContaining(`${segment} is missing`)]);
+      const content = await buffer(unseal(base, store.get(base), undefined));
+      remains.push(content.toString("latin1").replace(segment, "SEGMENT"));
+      await accept(store);
+      expect(await failuresOf(store)).toEqual([]);
+    }
+    expect(remains[0]).toBe(remains[1]);
+  });
+
   it("is noticed after a gap, and after its replacement is lost too", async () => {
     const { store, history, writer } = await started();
     await history.append(writer, 10, 10);

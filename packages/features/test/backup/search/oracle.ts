@@ -1,5 +1,5 @@
 // The rule: a restore that succeeds has every archived write of the intended cluster up to the requested point. The status and
-// a verification succeed only if such a restore would, and fail only if it would not.
+// a verification succeed only if such a restore would, and fail only if it would not, or if the archive cannot tell.
 import type { Archive } from "@quorate/backup";
 import { leadsTo, type State } from "./history.js";
 import { isData, reachable, type Stored } from "./ledger.js";
@@ -80,6 +80,21 @@ function hasLostPoints({ bucket }: World, states: readonly Stored["state"][]): b
   );
 }
 
+/**
+ * Whether a failure names a segment that is lost, and ends by the first base of its timeline. No restore needs it, but the
+ * archive looks the same as one that has lost all its objects up to a base after a gap, which a verification must report.
+ */
+function mayHideEarlierPoints({ bucket }: World, failure: string): boolean {
+  const objects = [...bucket.objects.values()];
+  return objects.some(
+    ({ name, kind, state, timeline, last }) =>
+      kind === "log" &&
+      state === "lost" &&
+      failure.startsWith(`object ${name} is missing;`) &&
+      !objects.some((one) => one.kind === "base" && one.timeline === timeline && isWhole(one) && one.last < last),
+  );
+}
+
 /** Verifies while the bucket works. @returns why it fails. */
 export async function checkVerification(world: World, archive: Archive): Promise<string | undefined> {
   const mayFail = hasLostPoints(world, ["damaged", "lost", "never whole"]);
@@ -90,7 +105,8 @@ export async function checkVerification(world: World, archive: Archive): Promise
   if (failure === undefined) {
     demand(!("refusal" in latest), `the verification succeeds, but a restore fails: ${describe(latest)}`);
     demand(!hasLostPoints(world, ["damaged"]), "the verification succeeds, but a damaged object is needed");
-  } else demand(mayFail || "refusal" in latest, `the verification fails, but every point can be restored: ${failure}`);
+  } else if (!mayHideEarlierPoints(world, failure))
+    demand(mayFail || "refusal" in latest, `the verification fails, but every point can be restored: ${failure}`);
   return failure;
 }
 

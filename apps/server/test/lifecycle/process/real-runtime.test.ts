@@ -22,12 +22,16 @@ it("collects unused buffers of the old generation", async () => {
 it("shrinks the young generation of a process that keeps allocating", async () => {
   await collectInSteps();
   const youngBytes = () => getHeapSpaceStatistics().find((space) => space.space_name === "new_space")?.space_size;
-  const survivors = Array.from({ length: 500_000 }, (_, serial) => ({ serial }));
-  collectGarbage("all"); // A collection that is under way would not shrink.
+  // On a busy machine, V8 may find the allocation so slow that it shrinks the young generation by itself.
+  const survivors = [];
+  do {
+    survivors.push(Array.from({ length: 500_000 }, (_, serial) => ({ serial })));
+    collectGarbage("all"); // A collection that is under way would not shrink.
+  } while (Number(youngBytes()) < 4 * mebibyte && survivors.length < 10);
   const grownBytes = Number(youngBytes());
   await collectInSteps();
   expect(youngBytes()).toBeLessThan(grownBytes / 2);
-  expect(survivors).toHaveLength(500_000);
+  expect(survivors.at(-1)).toHaveLength(500_000);
 });
 
 it("has a figure when the system does not tell the resident size", () => {

@@ -17,13 +17,17 @@ export function describeName(name: string): Described {
 
 export const isData = ({ kind }: Described): boolean => kind === "base" || kind === "log";
 
+/** The index below which retention has given up the log of the timeline that has these objects. */
+export const floorOf = (own: readonly Stored[]): number =>
+  Math.max(0, ...own.filter(({ kind }) => kind === "floor").map(({ last }) => last));
+
 /**
  * The points of one timeline that its objects restore, as far as they are `usable` and retained. The state after an entry
  * has the entry's index. The moment of its revision has the negative index, and no base stands in for its segment.
  */
 export function reachable(objects: readonly Stored[], timeline: string, usable: (one: Stored) => boolean): Set<number> {
   const own = objects.filter((one) => one.timeline === timeline);
-  const floor = Math.max(0, ...own.filter(({ kind }) => kind === "floor").map(({ last }) => last));
+  const floor = floorOf(own);
   const kept = own.filter((one) => usable(one) && one.last >= floor);
   const reached = new Set(kept.filter(({ kind }) => kind === "base").map(({ last }) => last));
   for (const { first, last } of kept.filter(({ kind }) => kind === "log").sort((a, b) => a.first - b.first))

@@ -1,8 +1,8 @@
 // The rule: a restore that succeeds has every archived write of the intended cluster up to the requested point. The status and
-// a verification succeed only if such a restore would, and fail only if it would not, or if the archive cannot tell.
+// a verification succeed only if such a restore would, and fail only if it would not, with the one exception below.
 import type { Archive } from "@quorate/backup";
 import { leadsTo, type State } from "./history.js";
-import { isData, reachable, type Stored } from "./ledger.js";
+import { floorOf, isData, reachable, type Stored } from "./ledger.js";
 import type { ModelCluster } from "./model-cluster.js";
 import { hourMs, secondMs } from "./time.js";
 import { type Rejection, restore, verify } from "./tools.js";
@@ -81,43 +81,43 @@ function hasLostPoints({ bucket }: World, states: readonly Stored["state"][]): b
 }
 
 /**
- * Whether a failure names a segment that is lost, and ends by the first base of its timeline. No restore needs it, but the
- * archive looks the same as one that has lost all its objects up to a base after a gap, which a verification must report.
+ * The lost segments that end by the first base of their timeline, and have not expired. No restore needs them. A verification
+ * may still report one, because it does not tell that loss from the loss of everything up to a base after a gap.
  */
-function mayHideEarlierPoints({ bucket }: World, failure: string): boolean {
+function lostBeforeFirstBase({ bucket }: World): Stored[] {
   const objects = [...bucket.objects.values()];
-  return objects.some(
-    ({ name, kind, state, timeline, last }) =>
-      kind === "log" &&
-      state === "lost" &&
-      failure.startsWith(`object ${name} is missing;`) &&
-      !objects.some((one) => one.kind === "base" && one.timeline === timeline && isWhole(one) && one.last < last),
-  );
+  return objects.filter(({ kind, state, timeline, last }) => {
+    if (kind !== "log" || state !== "lost") return false;
+    const own = objects.filter((one) => one.timeline === timeline);
+    return last > floorOf(own) && !own.some((one) => one.kind === "base" && isWhole(one) && one.last < last);
+  });
 }
 
 /** Verifies while the bucket works. @returns why it fails. */
 export async function checkVerification(world: World, archive: Archive): Promise<string | undefined> {
   const mayFail = hasLostPoints(world, ["damaged", "lost", "never whole"]);
-  const failure = await verify(archive, world.time.wallMs());
+  const tolerated = lostBeforeFirstBase(world).map(({ name }) => `object ${name} is missing;`);
+  const failures = await verify(archive, world.time.wallMs());
   await world.toolsDone;
-  world.trace(`verify: ${failure ?? "ok"}`);
+  world.trace(`verify: ${failures[0] ?? "ok"}`);
   const latest = await checkLatest(world, world.archive());
-  if (failure === undefined) {
+  if (failures.length === 0) {
     demand(!("refusal" in latest), `the verification succeeds, but a restore fails: ${describe(latest)}`);
     demand(!hasLostPoints(world, ["damaged"]), "the verification succeeds, but a damaged object is needed");
-  } else if (!mayHideEarlierPoints(world, failure))
+  }
+  for (const failure of failures.filter((one) => !tolerated.some((start) => one.startsWith(start))))
     demand(mayFail || "refusal" in latest, `the verification fails, but every point can be restored: ${failure}`);
-  return failure;
+  return failures[0];
 }
 
 /** No further corruption turns a verification that has failed for lost points into a success. The bucket must work. */
 export async function checkSecondDamage(world: World, candidates: readonly Stored[]): Promise<void> {
-  const failure = await verify(world.archive());
+  const [failure] = await verify(world.archive());
   if (failure === undefined || !hasLostPoints(world, ["damaged", "lost"])) return;
   for (const object of candidates.filter(isWhole)) {
     const { bytes } = object;
     object.bytes = bytes.subarray(0, -9);
-    const second = await verify(world.archive());
+    const [second] = await verify(world.archive());
     object.bytes = bytes;
     demand(second !== undefined, `the corruption of ${object.name} hides a loss: ${failure}`);
   }
@@ -127,7 +127,7 @@ export async function checkSecondDamage(world: World, candidates: readonly Store
 export async function checkAcceptance(world: World): Promise<void> {
   const { bucket } = world;
   const before = new Set(bucket.objects.keys());
-  const failure = (await verify(world.archive(), undefined, true)) ?? (await verify(world.archive()));
+  const failure = (await verify(world.archive(), undefined, true))[0] ?? (await verify(world.archive()))[0];
   const latest = await checkLatest(world, world.archive());
   demand("refusal" in latest === (failure !== undefined), `accepted damage gives "${failure}" for ${describe(latest)}`);
   demand(before.isSubsetOf(bucket.objects), "accepting damage has deleted an object");

@@ -42,8 +42,8 @@ export function restore(archive: Archive, target: Target, timeline?: string) {
   }).catch(rejectionOf);
 }
 
-/** The result is recorded if `nowMs` is given. @returns why it fails, or undefined. */
-export function verify(archive: Archive, nowMs?: number, acceptsDamage = false): Promise<string | undefined> {
+/** The result is recorded if `nowMs` is given. @returns all the reasons why it fails. */
+export function verify(archive: Archive, nowMs?: number, acceptsDamage = false): Promise<readonly string[]> {
   return inDirectory(async (directory) => {
     const verified = await verifyArchive(
       archive,
@@ -52,8 +52,8 @@ export function verify(archive: Archive, nowMs?: number, acceptsDamage = false):
     );
     if (verified.record !== undefined && nowMs !== undefined)
       await writeVerification(archive, { ...verified.record, timeMs: nowMs });
-    return verified.failures[0];
-  }).catch((error: unknown) => rejectionOf(error).refusal);
+    return verified.failures;
+  }).catch((error: unknown) => [rejectionOf(error).refusal]);
 }
 
 export async function setDefault(archive: Archive, timeline: string): Promise<void> {

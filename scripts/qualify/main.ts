@@ -14,7 +14,7 @@ import { checksumOf, fingerprintOf } from "./fingerprint.ts";
 import { gateOf } from "./gate.ts";
 import { readOptions } from "./options.ts";
 import { figureText } from "./regressions.ts";
-import { fileNameOf, gateDirectory, Results, readChangelog } from "./results.ts";
+import { fileNameOf, gateDirectory, isPublishable, Results, readChangelog } from "./results.ts";
 import { runStage } from "./run-stage.ts";
 import { type Stage, stages } from "./stages.ts";
 
@@ -67,7 +67,9 @@ async function run(options: ReturnType<typeof readOptions>): Promise<boolean> {
   const saved = Results.open(store);
   let results = saved?.candidate.product === product ? saved : undefined;
 
-  const pending = isStatus ? [] : chosen.filter((stage) => isAgain || problemOf(stage, results) !== undefined);
+  const isDone = (stage: Stage): boolean =>
+    target === "figures" ? results?.hasFigures(stage) === true : problemOf(stage, results) === undefined;
+  const pending = isStatus ? [] : chosen.filter((stage) => isAgain || !isDone(stage));
   for (const stage of chosen) if (!pending.includes(stage)) show(stage, results);
   if (pending.length > 0) {
     console.log(`Running ${pending.length} stages, about ${minutesOf(pending)} minutes on two cores.`);
@@ -94,7 +96,7 @@ async function run(options: ReturnType<typeof readOptions>): Promise<boolean> {
       console.log(`\n=== ${stage.name}\nlog: ${logFile}`);
       const outcome = await runStage(stage, { cwd: clone, env, logFile }, resultFile);
       requireSameFile();
-      if (target === "figures" && outcome.hasSucceeded) {
+      if (target === "figures" && isPublishable(outcome)) {
         copyFileSync(resultFile, join(root, `bench/results/${stage.publishes}.json`));
         // An interrupted run must leave a manual that matches the results. A failure is reported at the end.
         spawnSync(process.execPath, generateManual, { cwd: root });

@@ -34,6 +34,13 @@ export type Outcome = Readonly<{
 /** `commit` is that of the tests that the stage ran. `runs` makes a pass after failures visible. */
 export type Result = Outcome & Readonly<{ command: string; commit: string; date: string; runs: number }>;
 
+/**
+ * A run that misses goals is published too, because repeating it until it meets them would select the results. The
+ * tables show neither wrong results nor lost leases, so they would misrepresent such a run.
+ */
+export const isPublishable = ({ hasSucceeded, missedGoals = [] }: Outcome): boolean =>
+  hasSucceeded || (missedGoals.length > 0 && !missedGoals.some((goal) => /(wrong results|lost leases)$/.test(goal)));
+
 const readJson = <T>(path: string): T | undefined =>
   existsSync(path) ? JSON.parse(readFileSync(path, "utf8")) : undefined;
 
@@ -74,6 +81,12 @@ export class Results {
   record(stage: Stage, commit: string, outcome: Outcome): void {
     const [date, runs] = [new Date().toISOString(), (this.read(stage)?.runs ?? 0) + 1];
     writeJson(this.#pathOf(stage), { command: stage.command, commit, date, runs, ...outcome });
+  }
+
+  /** Whether a stage has measured what `npm run figures` publishes, even if it has not passed. */
+  hasFigures(stage: Stage): boolean {
+    const result = this.read(stage);
+    return result?.command === stage.command && isPublishable(result);
   }
 
   /** Why a stage has not passed, or undefined. */

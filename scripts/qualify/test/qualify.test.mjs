@@ -159,6 +159,23 @@ it("a measurement passes only with status 0 and a complete result, and a suite o
   assert.equal(await passes(missing("[]", 3)), false);
 });
 
+it("figures that miss a goal are kept and still fail, unless the tables would hide the failure", (test) => {
+  const { root } = repository(test);
+  const results = Results.begin(join(root, "figures"), { previousVersion: "0.9.0", sha256: "a".repeat(64) });
+  const stage = { name: "bench/faults", command: "measure" };
+  assert.equal(results.hasFigures(stage), false);
+  for (const [missedGoals, hasFigures] of [
+    [undefined, false],
+    [["a: others: downtime", "a: wrong results"], false],
+    [["a: others: lost leases"], false],
+    [["a: others: downtime", "a: others: failed requests"], true],
+  ]) {
+    results.record(stage, "a1", { hasSucceeded: false, seconds: 1, missedGoals });
+    assert.deepEqual([results.hasFigures(stage), results.problemOf(stage, "")], [hasFigures, "failed"]);
+  }
+  assert.equal(results.hasFigures({ ...stage, command: "measure more" }), false);
+});
+
 it("a process in another group ends with its stage", {
   skip: (process.platform !== "linux" || spawnSync("pkill", ["-V"]).status !== 0) && "needs Linux and pkill",
   timeout: 30_000,

@@ -77,6 +77,7 @@ export function grayFailuresText(run: GrayRun): string {
     "",
     `With one link cut, the clients of only that follower lose ${both("one-link-cut", ({ victim }) => victim?.down_s)} s. With a delayed leader, the median put takes ${both("leader-delayed", ({ balanced }) => balanced?.put_ms)} ms.`,
     `With one member down and the leader short of CPU time, it takes ${both("survivor-starved", ({ balanced }) => balanced?.put_ms)} ms.`,
+    `The clients of only a follower that is short of CPU time lose ${both("follower-starved", ({ victim }) => victim?.down_s)} s and ${both("follower-starved", ({ victim }) => victim?.failed)} requests.`,
     "Each watch is at a member that its client has chosen, so a lag of 0 can also mean that none was at the faulty member.",
     `The table's watches require a leader and ask for progress notifications. [A plain watch](availability.md#watches) can stay at the faulty member until the fault ends. Its longest lag was ${plainLag} s.`,
   ].join("\n");

@@ -59,7 +59,7 @@ export function capacityText(sized: CapacityRun, largest: CapacityRun): string {
   return `## With thousands of Kubernetes nodes
 
 \`pnpm bench kubernetes-capacity\` (${conditions}) models the leases, status updates, pods and events of a large cluster, with three API servers, their watches, mutual TLS and compactions. The load is open-loop.
-A size's figures are medians of ${sides[0]?.length} alternating runs of ${sized.seconds} s, after ${sized.warmUp} s of warm-up, so new members are still compiling their code. The last column is the largest cluster that the machine carries for ${largest.seconds} s with a write p99 below ${p99MsMax} ms, from one search, which a single stall can lower.
+A size's figures are medians of ${sides[0]?.length} alternating runs of ${sized.seconds} s, after ${sized.warmUp} s of warm-up, so new members are still compiling their code. The last column is the largest cluster that the machine carries for ${largest.seconds} s with a write p99 below ${p99MsMax} ms, from one search, which a single stall can lower. Near saturation, a p99 varies severalfold between runs.
 
 ${markdownTable(["Quorate / etcd", ...sizes.map((size) => `${shown(size)} nodes`), "largest"], lines)}`;
 }

@@ -7,7 +7,7 @@
 // are unique, so equal links mean equal histories.
 import type { Entry } from "@quorate/raft";
 import { ArchiveError } from "../archive-error.js";
-import { type RequestLink, lastRequestLink, requestLinkOf, type Segment } from "../format/content.js";
+import { type FirstBases, type RequestLink, lastRequestLink, requestLinkOf, type Segment } from "../format/content.js";
 import { type Mark, parseName, type SegmentName, type TimelineName } from "../format/names.js";
 import { readCatalog, type Timeline } from "./catalog.js";
 import { findFork } from "./forks.js";
@@ -21,12 +21,10 @@ export type Written = Readonly<{ name: string; bytes: number }>;
 export type Tail = Readonly<{ name: string; at: Mark; link: RequestLink | undefined }>;
 /** `isUnread`: the base is known only from a listing, so it may be truncated until it has been read completely. */
 export type Base = Mark & Written & Readonly<{ isUnread?: boolean | undefined }>;
-/**
- * Where an uploader continues. `logStart` is the first entry after the latest gap in the archived log, and `firstBase`
- * is as in the metadata of an object.
- */
+/** Where an uploader continues. `logStart` is the first entry after the latest gap in the archived log. */
 export type Position = TimelineName &
-  Readonly<{ tail?: Tail; base?: Base | undefined; logStart?: number; firstBase?: string | null | undefined }>;
+  FirstBases &
+  Readonly<{ tail?: Tail; base?: Base | undefined; logStart?: number }>;
 
 /** What identifies the history of a member. */
 export type LocalHistory = Readonly<{
@@ -142,6 +140,7 @@ async function positionIfContinued(
     base: base && { ...base.at, name: base.name, bytes: base.bytes, isUnread: true },
     logStart: run.first.firstIndex,
     firstBase: segment.metadata.firstBase === undefined ? segment.metadata.base : segment.metadata.firstBase,
+    baseBeforeGap: segment.metadata.baseBeforeGap,
   };
 }
 

@@ -9,6 +9,7 @@ import {
   type EtcdDeviations,
   encodeEntries,
   encodeMetadata,
+  type FirstBases,
   lastRequestLink,
   type Metadata,
   type RecordedHash,
@@ -83,8 +84,7 @@ export class ArchiveWriter {
   #base: Base | undefined;
   /** The first entry after the latest gap. */
   #logStart: number;
-  /** As in the metadata of an object. */
-  #firstBase: Metadata["firstBase"];
+  #firstBases: FirstBases;
   /** The last entry that this writer has found in the archive or has tried to upload. */
   #sentIndex: number;
   readonly #others: OtherTimelines;
@@ -96,7 +96,7 @@ export class ArchiveWriter {
   #isOvertaken = false;
 
   private constructor(options: WriterOptions, clock: WriterClock, found: FoundPosition) {
-    const { cluster, timeline, tail, base, logStart = 0, firstBase } = found.position;
+    const { cluster, timeline, tail, base, logStart = 0, firstBase, baseBeforeGap } = found.position;
     this.#options = options;
     this.#clock = clock;
     this.isNew = tail === undefined;
@@ -104,7 +104,7 @@ export class ArchiveWriter {
     this.#tail = tail;
     this.#base = base;
     this.#logStart = logStart;
-    this.#firstBase = this.isNew ? null : firstBase;
+    this.#firstBases = { firstBase: this.isNew ? null : firstBase, baseBeforeGap };
     this.#noteFirstBase();
     this.#sentIndex = tail?.at.index ?? 0;
     this.#others = new OtherTimelines(found);
@@ -141,7 +141,7 @@ export class ArchiveWriter {
   get checkpoint(): WriterCheckpoint | undefined {
     const { cluster, timeline } = this.#name;
     const [tail, base, logStart] = [this.#tail, this.#base, this.#logStart];
-    return tail && { cluster, timeline, tail, base, logStart, firstBase: this.#firstBase, needsBase: this.needsBase };
+    return tail && { cluster, timeline, tail, base, logStart, ...this.#firstBases, needsBase: this.needsBase };
   }
 
   get timeline(): string {
@@ -222,8 +222,8 @@ export class ArchiveWriter {
     assert(encoded.length <= segmentBytesMax, "a segment fits into the memory of a reader");
     const name = segmentName(this.#name, at, first, randomSuffix());
     const followsGap = tail !== undefined && first > tail.at.index + 1;
-    const firstBase = followsGap ? null : this.#firstBase;
-    const content = [encodeMetadata({ ...this.#metadata(hashes), firstBase, link, ...timed, departures }), encoded];
+    const bases = followsGap && afterGap(this.#firstBases);
+    const content = [encodeMetadata({ ...this.#metadata(hashes), ...bases, link, ...timed, departures }), encoded];
     const stored: Uint8Array[] = [];
     for await (const bytes of seal(name, content, this.#options.key)) stored.push(bytes);
     const body = Buffer.concat(stored);
@@ -238,7 +238,7 @@ export class ArchiveWriter {
     return confirmUpload(store, upload, () => {
       assert(this.#tail === tail, "a segment is confirmed before the next one");
       if (tail === undefined || followsGap) this.#logStart = first;
-      if (followsGap) this.#firstBase = null;
+      if (followsGap) this.#firstBases = afterGap(this.#firstBases);
       this.#noteFirstBase();
       this.#tail = next;
     })(signal);
@@ -356,7 +356,11 @@ export class ArchiveWriter {
   }
 
   #noteFirstBase(): void {
-    if (!this.needsBase) this.#firstBase ??= this.#base?.name;
+    const { firstBase, baseBeforeGap } = this.#firstBases;
+    const name = this.#base?.name;
+    this.#firstBases = this.needsBase
+      ? { firstBase, baseBeforeGap: baseBeforeGap ?? name }
+      : { firstBase: firstBase ?? name, baseBeforeGap };
   }
 
   #archive(signal: AbortSignal | undefined): Archive {
@@ -367,10 +371,14 @@ export class ArchiveWriter {
     const { minLeaseTtlSeconds } = this.#options;
     const base = this.needsBase ? undefined : this.#base?.name;
     const recorded = hashes.map(({ revision, compactRevision, hash }) => ({ revision, compactRevision, hash }));
-    return { minLeaseTtlSeconds, previous: this.#tail?.name, base, firstBase: this.#firstBase, hashes: recorded };
+    return { minLeaseTtlSeconds, previous: this.#tail?.name, base, ...this.#firstBases, hashes: recorded };
   }
 }
 
+const afterGap = ({ firstBase, baseBeforeGap }: FirstBases): FirstBases => ({
+  firstBase: null,
+  baseBeforeGap: baseBeforeGap ?? firstBase ?? undefined,
+});
 const randomSuffix = (): string => randomBytes(4).toString("hex");
 const newTimeline = (cluster: bigint): TimelineName => ({
   cluster: cluster.toString(16),

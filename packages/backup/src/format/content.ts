@@ -26,19 +26,26 @@ export type Departure = "refused" | "alarms" | "permissions" | "grantRange";
 /** The entries that have deviations, in ascending order. */
 export type EtcdDeviations = readonly (readonly [index: number, departures: readonly Departure[]])[];
 
-export type Metadata = Readonly<{
-  /** The one setting on which applying an entry depends. */
-  minLeaseTtlSeconds: number;
-  /** The uploader's latest segment and base, so that a reader can name them when they are missing. */
-  previous?: string | undefined;
-  base?: string | undefined;
+/** With these names, a reader notices the loss of a base although the segments that name it in `base` are corrupt. */
+export type FirstBases = Readonly<{
   /**
-   * The first base since the last gap, also if it has been lost or deleted, or null if there has been none. With it, a
-   * reader notices the loss although the segments that name that base are corrupt. Release 0.7.0 does not record it.
+   * The first base since the last gap, also if it has been lost or deleted, or null if there has been none. Release
+   * 0.7.0 does not record it.
    */
   firstBase?: string | null | undefined;
-  hashes: readonly RecordedHash[];
+  /** The earliest base before a gap that the uploader knows of. Releases up to 0.8.0 do not record it. */
+  baseBeforeGap?: string | undefined;
 }>;
+
+export type Metadata = FirstBases &
+  Readonly<{
+    /** The one setting on which applying an entry depends. */
+    minLeaseTtlSeconds: number;
+    /** The uploader's latest segment and base, so that a reader can name them when they are missing. */
+    previous?: string | undefined;
+    base?: string | undefined;
+    hashes: readonly RecordedHash[];
+  }>;
 
 export type SegmentMetadata = Metadata &
   Readonly<{

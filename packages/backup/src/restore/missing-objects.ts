@@ -6,11 +6,11 @@ import { allRanges, isBelowFloor, type Timeline } from "../archive/catalog.js";
 import { nameOf } from "../archive/lineage.js";
 import { type Archive, listSegments, readObjectMetadata, unlessCorrupt } from "../archive/objects.js";
 import { ArchiveError } from "../archive-error.js";
-import type { Metadata } from "../format/content.js";
+import type { FirstBases, Metadata } from "../format/content.js";
 import { type BaseName, parseName, type SegmentName } from "../format/names.js";
 import type { Problem } from "./problem.js";
 
-type Links = Pick<Metadata, "previous" | "base" | "firstBase">;
+type Links = Pick<Metadata, "previous" | "base"> & FirstBases;
 
 /**
  * Distinguishes lost objects from gaps that were never uploaded. Each object names the segment and the base before it,
@@ -43,10 +43,10 @@ export async function findMissingObjects(archive: Archive, timeline: Timeline, a
     if (boundary.at.index <= after || isBelowFloor(boundary, floor?.index ?? -1)) continue;
     const lastGood = ranges.findLast(({ to }) => to.index < boundary.at.index)?.to;
     try {
-      let { previous, base, firstBase } = await readLinks(boundary);
+      let { previous, base, firstBase, baseBeforeGap } = await readLinks(boundary);
       if (boundary.kind === "base" && (base === undefined || indexOf(base) >= boundary.at.index)) {
         const lost = { after: Math.max(lastGood?.index ?? -1, (floor?.index ?? 0) - 1), before: boundary.at.index };
-        base = await findReplacedBase(archive, { timeline, firstBase }, lost);
+        base = await findReplacedBase(archive, { timeline, firstBase, baseBeforeGap }, lost);
       }
       for (const name of [previous, base]) {
         const object = name === undefined || known.has(name) ? undefined : parseName(name);
@@ -78,13 +78,13 @@ function indexOf(name: string | null | undefined): number {
 
 /**
  * Finds the name of a lost base that the first base of a range has replaced. Once a writer has noticed the loss, its
- * objects no longer have that name in `base`, but the earlier segments do, and `firstBase` stays.
+ * objects no longer have that name in `base`, but the earlier segments do, and the `FirstBases` stay.
  * @param lost the entries between these two cannot be restored. A base at or after `before` has taken no point with it.
  * @throws ArchiveError for a damaged segment, if nothing else shows whether it has named a base.
  */
 async function findReplacedBase(
   archive: Archive,
-  { timeline, firstBase }: Readonly<{ timeline: Timeline; firstBase: Links["firstBase"] }>,
+  { timeline, firstBase, baseBeforeGap }: FirstBases & Readonly<{ timeline: Timeline }>,
   lost: Readonly<{ after: number; before: number }>,
 ): Promise<string | undefined> {
   const isLost = (name: Links["firstBase"]): name is string =>
@@ -100,6 +100,7 @@ async function findReplacedBase(
       damage ??= error;
     }
   }
+  if (isLost(baseBeforeGap)) return baseBeforeGap;
   if (damage !== undefined && firstBase === undefined) throw damage;
   return undefined;
 }

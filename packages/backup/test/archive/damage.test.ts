@@ -3,7 +3,7 @@ import { buffer } from "node:stream/consumers";
 import { describe, expect, it } from "vitest";
 import { encodeMetadata } from "../../src/format/content.js";
 import { seal, unseal } from "../../src/format/envelope.js";
-import { deleteTimeline, parseKey, StoreError, type WriterOptions } from "../../src/index.js";
+import { type ArchiveWriter, deleteTimeline, parseKey, StoreError, type WriterOptions } from "../../src/index.js";
 import { History, MemoryStore, restore, verifyAll } from "./model.js";
 
 const failuresOf = async (store: MemoryStore) => (await verifyAll(store)).failures;
@@ -59,8 +59,7 @@ describe("the loss of a first base", () => {
     expect(await failuresOf(store)).toEqual([]);
   });
 
-  it("is suspected if the segment before it is missing, because that is all that a loss up to a gap leaves", async () => {
-    const remains = [];
+  it("is suspected if the segment before it is missing, whether or not earlier points are lost with it", async () => {
     for (const hasEarlierPoints of [true, false]) {
       const store = new MemoryStore();
       const history = hasEarlierPoints ? (await started(store)).history : new History(store);
@@ -70,12 +69,87 @@ describe("the loss of a first base", () => {
       for (const name of [...namesOf(store, "/log/"), ...namesOf(store, "/base/")])
         if (name !== base) store.objects.delete(name);
       expect(await failuresOf(store)).toEqual([expect.stringContaining(`${segment} is missing`)]);
-      const content = await buffer(unseal(base, store.get(base), undefined));
-      remains.push(content.toString("latin1").replace(segment, "SEGMENT"));
       await accept(store);
       expect(await failuresOf(store)).toEqual([]);
     }
-    expect(remains[0]).toBe(remains[1]);
+  });
+
+  describe("with everything else before a gap, while the segments after the gap are corrupt,", () => {
+    const successors = {
+      "the same writer": (_: History, writer: ArchiveWriter) => writer,
+      "a restarted writer": (history: History) => history.open(),
+      "a new leader": (history: History, writer: ArchiveWriter) =>
+        history.open({ resume: JSON.parse(JSON.stringify(writer.checkpoint)) }),
+    };
+
+    it.each(Object.entries(successors))("is noticed if %s continues", async (_, successorOf) => {
+      for (const indexes of [[10], [10, 11], [10, 20]]) {
+        for (const isLostEarly of [true, false]) {
+          const { store, history, base, segments, writer: first } = await started();
+          const lose = () => [base, ...segments].forEach((name) => void store.objects.delete(name));
+          let writer = first;
+          for (const index of indexes) {
+            await history.append(writer, index, index);
+            if (isLostEarly) lose();
+            writer = await successorOf(history, writer);
+          }
+          await history.base(writer, indexes.at(-1) as number);
+          lose();
+          for (const name of namesOf(store, "/log/")) corrupt(store, name);
+          expect(await failuresOf(store), `${indexes} ${isLostEarly}`).toEqual([
+            expect.stringContaining(`${base} is missing`),
+          ]);
+          await accept(store);
+          expect(await failuresOf(store)).toEqual([]);
+        }
+      }
+    });
+
+    /** Leaves only the base that closes the last gap, and the segment after that gap, which is corrupt. @returns the failures. */
+    async function loseAllBefore(store: MemoryStore, segment: string, closing: string): Promise<readonly string[]> {
+      for (const name of [...namesOf(store, "/log/"), ...namesOf(store, "/base/")])
+        if (name !== closing) store.objects.delete(name);
+      corrupt(store, segment);
+      return failuresOf(store);
+    }
+
+    it("is noticed if the lost base was completed after the gap", async () => {
+      const store = new MemoryStore();
+      const history = new History(store);
+      const writer = await history.open();
+      await history.append(writer, 1, 5);
+      const segment = await history.append(writer, 10, 10);
+      const base = await history.base(writer, 2);
+      const failures = await loseAllBefore(store, segment, await history.base(writer, 10));
+      expect(failures).toEqual([expect.stringContaining(`${base} is missing`)]);
+    });
+
+    it("is noticed if a leader of 0.8.0 has left the gap", async () => {
+      const { store, history, writer: first, base } = await started();
+      const segment = await history.append(first, 10, 10);
+      const resume = JSON.parse(JSON.stringify({ ...first.checkpoint, baseBeforeGap: undefined }));
+      const failures = await loseAllBefore(store, segment, await history.base(await history.open({ resume }), 10));
+      expect(failures).toEqual([expect.stringContaining(`${base} is missing`)]);
+    });
+
+    it("is reported by the earliest base if there are two gaps", async () => {
+      const { store, history, writer, base } = await started();
+      await history.append(writer, 10, 10);
+      await history.base(writer, 10);
+      const segment = await history.append(writer, 20, 20);
+      const failures = await loseAllBefore(store, segment, await history.base(writer, 20));
+      expect(failures).toEqual([expect.stringContaining(`${base} is missing`)]);
+    });
+
+    it("is no loss once it has expired", async () => {
+      const { store, history, writer, base } = await started();
+      const segment = await history.append(writer, 10, 10);
+      await history.base(writer, 10);
+      await writer.prune({ count: 1 });
+      expect(store.objects.has(base)).toBe(false);
+      corrupt(store, segment);
+      expect(await failuresOf(store)).toEqual([]);
+    });
   });
 
   it("is noticed after a gap, and after its replacement is lost too", async () => {

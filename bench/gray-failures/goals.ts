@@ -75,7 +75,8 @@ export function missesOf(scenario: string, result: Result, peer?: Result): strin
     const peerDown = peer?.[kind]?.down_s ?? Number.POSITIVE_INFINITY;
     const downMax = beyondPeer === undefined ? goal[kind] : Number((peerDown + beyondPeer).toFixed(1));
     // A starved member can still serve its own clients.
-    if (downMax === undefined) return [isStarved && seen.failed + seen.lost_leases > 0 && `${kind}: failures`];
+    if (downMax === undefined)
+      return isStarved ? [seen.failed > 0 && `${kind}: failures`, seen.lost_leases > 0 && `${kind}: lost leases`] : [];
     return [
       seen.down_s > downMax && `${kind}: downtime`,
       seen.lost_leases > 0 && `${kind}: lost leases`,

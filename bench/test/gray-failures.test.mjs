@@ -25,6 +25,12 @@ describe("the goals of gray-failures", () => {
     assert.equal(misses.length, 13);
   });
 
+  it("tells a lost lease at a starved member from failed requests, because only those are published", () => {
+    const misses = (seen) => missesOf("follower-starved", { elections: 0, wrong: 0, victim: { ...fine, ...seen } });
+    assert.deepEqual(misses({ failed: 1 }), ["victim: failures"]);
+    assert.deepEqual(misses({ lost_leases: 1 }), ["victim: lost leases"]);
+  });
+
   it("compares the downtime beside a starved member with the peer's", () => {
     const run = (down_s) => ({ elections: 1, wrong: 0, balanced: { ...fine, down_s } });
     const misses = (scenario, downs) => downs.map((down) => missesOf(scenario, run(down), run(2.2)).join());
